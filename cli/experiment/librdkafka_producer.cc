@@ -16,12 +16,12 @@ absl::StatusOr<std::unique_ptr<LibrdkafkaProducer>> LibrdkafkaProducer::Start(
       new LibrdkafkaProducer(std::move(ledgers), start_ns, interval_ns));
   client::Properties all = properties;
   all["linger.ms"] = "0";
-  const auto delivered = [to = producer.get()](const records::Delivery& delivery) {
+  const auto delivered = [to = producer.get()](const rdkafka::Delivery& delivery) {
     const MutexLock lock(to->mutex_);
     to->deliveries_.push_back(
         {delivery.partition, delivery.offset, delivery.status.ok(), async::NowNs()});
   };
-  ASSIGN_OR_RETURN(producer->producer_, records::Producer::Make(all, topic, client::TcpNetwork(),
+  ASSIGN_OR_RETURN(producer->producer_, rdkafka::Producer::Make(all, topic, client::TcpNetwork(),
                                                                 {.delivered = delivered,
                                                                  .warn = [](std::string_view) {}}));
   return producer;
@@ -46,7 +46,7 @@ int64_t LibrdkafkaProducer::Poll(int64_t now_ns) {
   const auto count = static_cast<int64_t>(ledgers_.size());
   for (; start_ns_ + sent_ * interval_ns_ <= now_ns; ++sent_) {
     const std::string key = std::to_string(sent_ / count);
-    records::Record record;
+    rdkafka::Record record;
     record.partition = static_cast<int32_t>(sent_ % count);
     record.key = key;
     record.value = async::kRecordValue;

@@ -57,7 +57,7 @@ class LibrdkafkaProducer {
   int64_t delivered_ = 0;
   Mutex mutex_;
   std::vector<Delivery> deliveries_ ABSL_GUARDED_BY(mutex_);  // Since the last Poll.
-  std::unique_ptr<records::Producer> producer_;
+  std::unique_ptr<rdkafka::Producer> producer_;
 };
 
 }  // namespace garam::experiment

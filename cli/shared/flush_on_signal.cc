@@ -16,12 +16,12 @@ constexpr std::chrono::seconds kFinalFlushTimeout{5};
 FlushOnSignal::FlushOnSignal(std::function<void(size_t lost)> end)
     : signal_([this, end = std::move(end)](int exit_code) {
         is_ending_ = true;
-        records::Producer* const producer = producer_;
+        rdkafka::Producer* const producer = producer_;
         end(producer == nullptr ? 0 : producer->Flush(kFinalFlushTimeout));
         std::_Exit(exit_code);
       }) {}
 
-void FlushOnSignal::Send(const records::Record& record) {
+void FlushOnSignal::Send(const rdkafka::Record& record) {
   while (is_ending_) pause();
   producer_.load()->Send(record);
 }

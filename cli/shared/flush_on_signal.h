@@ -20,13 +20,13 @@ class FlushOnSignal {
   explicit FlushOnSignal(std::function<void(size_t lost)> end);
 
   // The producer must outlive this object.
-  void Watch(records::Producer& producer) { producer_ = &producer; }
+  void Watch(rdkafka::Producer& producer) { producer_ = &producer; }
 
   // Sends through the watched producer. After a signal, blocks until the process exits.
-  void Send(const records::Record& record);
+  void Send(const rdkafka::Record& record);
 
  private:
-  std::atomic<records::Producer*> producer_ = nullptr;
+  std::atomic<rdkafka::Producer*> producer_ = nullptr;
   std::atomic<bool> is_ending_ = false;
   const StopSignal signal_;
 };

@@ -109,10 +109,10 @@ absl::StatusOr<LineParser> LineParser::Make(const client::Properties& properties
   return parser;
 }
 
-absl::StatusOr<records::Record> LineParser::Parse(string_view line) {
+absl::StatusOr<rdkafka::Record> LineParser::Parse(string_view line) {
   ++line_number_;
   line_ = line;
-  records::Record record;
+  rdkafka::Record record;
   ASSIGN_OR_RETURN(const auto headers,
                    Take(line, parses_headers_, headers_delimiter_, "headers delimiter"));
   ASSIGN_OR_RETURN(const auto key, Take(line, parses_key_, key_separator_, "key separator"));
@@ -139,10 +139,10 @@ absl::StatusOr<std::optional<string_view>> LineParser::Take(string_view& line, b
   return taken;
 }
 
-absl::StatusOr<std::vector<records::Header>> LineParser::ParseHeaders(string_view text) const {
+absl::StatusOr<std::vector<rdkafka::Header>> LineParser::ParseHeaders(string_view text) const {
   std::vector<string_view> pairs = Split(text, headers_separator_);
   while (pairs.size() > 1 && pairs.back().empty()) pairs.pop_back();
-  std::vector<records::Header> headers;
+  std::vector<rdkafka::Header> headers;
   for (const string_view pair : pairs) {
     const size_t end = pair.find(headers_key_separator_);
     if (end == string_view::npos) {

@@ -44,7 +44,7 @@ class LineParser {
   static absl::StatusOr<LineParser> Make(const client::Properties& properties);
 
   // The record points into `line`. Errors number the lines from 1.
-  absl::StatusOr<records::Record> Parse(std::string_view line);
+  absl::StatusOr<rdkafka::Record> Parse(std::string_view line);
 
  private:
   LineParser() = default;
@@ -53,7 +53,7 @@ class LineParser {
   absl::StatusOr<std::optional<std::string_view>> Take(std::string_view& line, bool is_enabled,
                                                        const std::string& separator,
                                                        std::string_view name) const;
-  absl::StatusOr<std::vector<records::Header>> ParseHeaders(std::string_view text) const;
+  absl::StatusOr<std::vector<rdkafka::Header>> ParseHeaders(std::string_view text) const;
   std::optional<std::string_view> UnlessNull(std::string_view text) const;
 
   bool parses_key_ = false;

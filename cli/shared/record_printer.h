@@ -28,9 +28,9 @@ class RecordPrinter {
     absl::Status CheckIdle(std::chrono::steady_clock::time_point since) const;
   };
   // Adds a record's text to `out`.
-  using Write = std::function<absl::Status(const records::Record& record, std::string& out)>;
+  using Write = std::function<absl::Status(const rdkafka::Record& record, std::string& out)>;
 
-  RecordPrinter(records::Consumer& consumer, std::ostream& out, Limits limits)
+  RecordPrinter(rdkafka::Consumer& consumer, std::ostream& out, Limits limits)
       : consumer_(consumer), out_(out), limits_(std::move(limits)) {}
 
   // Flushes the output whenever no further record is available. Returns an error of the consumer or
@@ -41,9 +41,9 @@ class RecordPrinter {
  private:
   bool Print();
   // Returns null when `is_over` is true.
-  absl::StatusOr<const records::Record*> Next();
+  absl::StatusOr<const rdkafka::Record*> Next();
 
-  records::Consumer& consumer_;
+  rdkafka::Consumer& consumer_;
   std::ostream& out_;
   const Limits limits_;
   int64_t count_ = 0;

@@ -14,7 +14,7 @@
 #include "common/clock.h"
 #include "common/status.h"
 
-namespace garam::records {
+namespace garam::rdkafka {
 namespace {
 
 using std::chrono::milliseconds;
@@ -314,4 +314,4 @@ absl::StatusOr<std::unique_ptr<Consumer>> Consumer::Make(const client::Propertie
   return consumer;
 }
 
-}  // namespace garam::records
+}  // namespace garam::rdkafka

@@ -15,7 +15,7 @@
 #include "client/core/settings.h"
 #include "client/rdkafka/record.h"
 
-namespace garam::records {
+namespace garam::rdkafka {
 
 // Special values of Position::offset.
 inline constexpr int64_t kFromBeginning = -2;
@@ -60,4 +60,4 @@ class Consumer {
   virtual absl::StatusOr<const Record*> Poll(std::chrono::milliseconds timeout) = 0;
 };
 
-}  // namespace garam::records
+}  // namespace garam::rdkafka

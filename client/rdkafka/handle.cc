@@ -17,7 +17,7 @@
 #include "common/clock.h"
 #include "common/status.h"
 
-namespace garam::records {
+namespace garam::rdkafka {
 namespace {
 
 struct DestroyConf {
@@ -226,4 +226,4 @@ absl::Status StatusOf(rd_kafka_resp_err_t error, std::string_view reason) {
   return absl::UnavailableError(text);
 }
 
-}  // namespace garam::records
+}  // namespace garam::rdkafka

@@ -16,7 +16,7 @@
 #include "client/core/settings.h"
 #include "client/rdkafka/settings.h"
 
-namespace garam::records {
+namespace garam::rdkafka {
 
 struct DestroyHandle {
   void operator()(rd_kafka_t* handle) const { rd_kafka_destroy(handle); }
@@ -76,4 +76,4 @@ absl::Status CheckAuthentication(const client::Properties& properties, client::N
 // its message, or else librdkafka's text.
 absl::Status StatusOf(rd_kafka_resp_err_t error, std::string_view reason = {});
 
-}  // namespace garam::records
+}  // namespace garam::rdkafka

@@ -7,7 +7,7 @@
 #include "absl/strings/match.h"
 #include "common/text/numbers.h"
 
-namespace garam::records {
+namespace garam::rdkafka {
 
 absl::StatusOr<Partitioner::Settings> Partitioner::Read(const client::Properties& properties) {
   Settings settings;
@@ -54,4 +54,4 @@ int32_t Partitioner::Choose(size_t bytes, int32_t count,
   return current_;
 }
 
-}  // namespace garam::records
+}  // namespace garam::rdkafka

@@ -15,7 +15,7 @@
 #include "client/rdkafka/settings.h"
 #include "common/mutex.h"
 
-namespace garam::records {
+namespace garam::rdkafka {
 
 class Partitioner {
  public:
@@ -46,4 +46,4 @@ class Partitioner {
   size_t current_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
 };
 
-}  // namespace garam::records
+}  // namespace garam::rdkafka

@@ -18,7 +18,7 @@
 #include "common/status.h"
 #include "common/text/numbers.h"
 
-namespace garam::records {
+namespace garam::rdkafka {
 namespace {
 
 using std::chrono::milliseconds;
@@ -316,4 +316,4 @@ absl::StatusOr<std::unique_ptr<Producer>> Producer::Make(const client::Propertie
   return producer;
 }
 
-}  // namespace garam::records
+}  // namespace garam::rdkafka

@@ -15,7 +15,7 @@
 #include "client/core/settings.h"
 #include "client/rdkafka/record.h"
 
-namespace garam::records {
+namespace garam::rdkafka {
 
 // The delivery report of a record.
 struct Delivery {
@@ -56,4 +56,4 @@ class Producer {
   virtual absl::Status CommitTransaction() = 0;
 };
 
-}  // namespace garam::records
+}  // namespace garam::rdkafka

@@ -12,7 +12,7 @@
 #include "common/status.h"
 #include "common/text/numbers.h"
 
-namespace garam::records {
+namespace garam::rdkafka {
 namespace {
 
 constexpr std::chrono::seconds kRejectionCheckInterval{1};
@@ -125,4 +125,4 @@ void RejectionWatch::Check() {
   if (is_new) options_.warn(warning + ". Retrying.");
 }
 
-}  // namespace garam::records
+}  // namespace garam::rdkafka

@@ -15,7 +15,7 @@
 #include "client/core/client.h"
 #include "common/mutex.h"
 
-namespace garam::records {
+namespace garam::rdkafka {
 
 struct Rejections {
   // The partitions that reject writes, each with NOT_ENOUGH_REPLICAS and its cause.
@@ -66,4 +66,4 @@ class RejectionWatch {
   std::thread thread_;
 };
 
-}  // namespace garam::records
+}  // namespace garam::rdkafka

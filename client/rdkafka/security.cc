@@ -8,7 +8,7 @@
 #include "common/status.h"
 #include "security/tls/key_material.h"
 
-namespace garam::records {
+namespace garam::rdkafka {
 
 absl::StatusOr<NativeSecurity> TranslateSecurity(const client::Security& security) {
   NativeSecurity native;
@@ -58,4 +58,4 @@ absl::Status RejectedAuthentication(int error, std::string_view reason) {
   return absl::OkStatus();
 }
 
-}  // namespace garam::records
+}  // namespace garam::rdkafka

@@ -11,7 +11,7 @@
 #include "absl/status/statusor.h"
 #include "client/core/security.h"
 
-namespace garam::records {
+namespace garam::rdkafka {
 
 struct NativeSecurity {
   client::Properties settings{};  // With librdkafka's names. The values include secrets.
@@ -28,4 +28,4 @@ absl::StatusOr<NativeSecurity> TranslateSecurity(const client::Security& securit
 // that is not such an error. `error` is a rd_kafka_resp_err_t.
 absl::Status RejectedAuthentication(int error, std::string_view reason);
 
-}  // namespace garam::records
+}  // namespace garam::rdkafka

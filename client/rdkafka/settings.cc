@@ -13,7 +13,7 @@
 #include "common/text/numbers.h"
 #include "common/text/times.h"
 
-namespace garam::records {
+namespace garam::rdkafka {
 namespace {
 
 using client::Properties;
@@ -380,4 +380,4 @@ absl::StatusOr<Translation> Translate(Role role, const Properties& properties) {
   return translation;
 }
 
-}  // namespace garam::records
+}  // namespace garam::rdkafka

@@ -11,7 +11,7 @@
 #include "client/core/settings.h"
 #include "client/requests/offsets.h"
 
-namespace garam::records {
+namespace garam::rdkafka {
 
 enum class Role { kProducer, kConsumer };
 
@@ -43,4 +43,4 @@ struct Translation {
 // assignor or an invalid duration; librdkafka rejects other invalid values.
 absl::StatusOr<Translation> Translate(Role role, const client::Properties& properties);
 
-}  // namespace garam::records
+}  // namespace garam::rdkafka

@@ -4,7 +4,7 @@
 
 #include "client/requests/offsets.h"
 
-namespace garam::records {
+namespace garam::rdkafka {
 
 bool StartOffsets::AreNeeded() const {
   using Reset = ConsumerSettings::Reset;
@@ -77,4 +77,4 @@ StartOffsets::Offsets StartOffsets::FindByDuration(const Offsets& committed) {
   return offsets;
 }
 
-}  // namespace garam::records
+}  // namespace garam::rdkafka

@@ -18,7 +18,7 @@
 #include "client/rdkafka/settings.h"
 #include "common/clock.h"
 
-namespace garam::records {
+namespace garam::rdkafka {
 
 class StartOffsets {
  public:
@@ -55,4 +55,4 @@ class StartOffsets {
   std::map<client::TopicPartition, int64_t> start_times_ms_;  // For IsTooOld.
 };
 
-}  // namespace garam::records
+}  // namespace garam::rdkafka

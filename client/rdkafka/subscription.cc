@@ -7,7 +7,7 @@
 
 #include "proto/kafka/metadata.h"
 
-namespace garam::records {
+namespace garam::rdkafka {
 namespace {
 
 using std::chrono::milliseconds;
@@ -113,4 +113,4 @@ absl::Status Subscription::RefreshMissing() {
   return absl::OkStatus();
 }
 
-}  // namespace garam::records
+}  // namespace garam::rdkafka

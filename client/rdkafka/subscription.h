@@ -19,7 +19,7 @@
 #include "client/rdkafka/handle.h"
 #include "client/rdkafka/settings.h"
 
-namespace garam::records {
+namespace garam::rdkafka {
 
 class Subscription {
  public:
@@ -54,4 +54,4 @@ class Subscription {
   std::chrono::steady_clock::time_point next_refresh_{};
 };
 
-}  // namespace garam::records
+}  // namespace garam::rdkafka

@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 #include <librdkafka/rdkafka.h>
 
-namespace garam::records {
+namespace garam::rdkafka {
 
 std::string WarningText(int error, std::string_view reason) {
   if (error == RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN) return {};
@@ -43,4 +43,4 @@ std::string WarningText(int error, std::string_view reason) {
   return {};
 }
 
-}  // namespace garam::records
+}  // namespace garam::rdkafka

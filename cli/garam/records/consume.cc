@@ -58,12 +58,12 @@ absl::StatusOr<std::vector<client::TopicPartition>> PartitionsOf(
   return partitions;
 }
 
-absl::StatusOr<std::vector<records::Position>> PositionsOf(
+absl::StatusOr<std::vector<rdkafka::Position>> PositionsOf(
     client::Client& client, const std::vector<client::TopicPartition>& partitions,
     const admin::OffsetReset& begin) {
-  std::vector<records::Position> positions;
+  std::vector<rdkafka::Position> positions;
   if (!NeedsOffsetLookup(begin)) {
-    const int64_t offset = begin.to == To::kLatest ? records::kFromEnd : records::kFromBeginning;
+    const int64_t offset = begin.to == To::kLatest ? rdkafka::kFromEnd : rdkafka::kFromBeginning;
     for (const auto& [topic, partition] : partitions) {
       positions.push_back({topic, partition, offset});
     }
@@ -123,7 +123,7 @@ std::string TimeText(int64_t time_ms) {
                      (time - seconds).count());
 }
 
-std::string LineOf(const Session& session, const records::Record& record) {
+std::string LineOf(const Session& session, const rdkafka::Record& record) {
   if (session.wants_json()) return JsonLine(ToJson(record));
   constexpr std::string_view kNull = "null";
   const Terminal& terminal = session.terminal();
@@ -131,7 +131,7 @@ std::string LineOf(const Session& session, const records::Record& record) {
   if (!session.options().Has("verbose")) return terminal.Escape(value, "\t\n") + "\n";
   std::string where = fmt::format("{}-{} {} {}", record.topic, record.partition, record.offset,
                                   TimeText(record.timestamp_ms));
-  for (const records::Header& header : record.headers) {
+  for (const rdkafka::Header& header : record.headers) {
     where += fmt::format(" {}={}", header.key, header.value.value_or(kNull));
   }
   return fmt::format("{} {} {}\n", terminal.Paint(terminal.Escape(where), Colour::kFaint),
@@ -166,7 +166,7 @@ absl::StatusOr<client::Properties> ConsumerProperties(const Session& session,
 struct ConsumePlan {
   client::Properties properties;
   std::vector<std::string> topics;
-  std::vector<records::Position> positions;  // Empty with --group.
+  std::vector<rdkafka::Position> positions;  // Empty with --group.
 };
 
 absl::StatusOr<ConsumePlan> PlanConsume(Session& session) {
@@ -210,7 +210,7 @@ absl::StatusOr<int> Consume(Session& session) {
   EndTracker ends;
   bool should_announce_wait =
       !stops_at_end;  // Cleared by the first record, or by the notice itself.
-  records::Consumer::Events events;
+  rdkafka::Consumer::Events events;
   events.warn = [&](std::string_view line) { session.ShowWarning(line); };
   events.rebalanced = [&](size_t assigned, bool is_assigned) {
     ends.Expect(is_assigned ? std::optional(assigned) : std::nullopt);
@@ -223,8 +223,8 @@ absl::StatusOr<int> Consume(Session& session) {
     if (!ends.AreAllReached() || !std::exchange(should_announce_wait, false)) return;
     invocation.err << ends.Text() << ": waiting for new records.\n";
   };
-  ASSIGN_OR_RETURN(const std::unique_ptr<records::Consumer> consumer,
-                   records::Consumer::Make(plan.properties, invocation.network, events));
+  ASSIGN_OR_RETURN(const std::unique_ptr<rdkafka::Consumer> consumer,
+                   rdkafka::Consumer::Make(plan.properties, invocation.network, events));
   if (plan.positions.empty()) {
     RETURN_IF_ERROR(consumer->Subscribe(plan.topics));
   } else {
@@ -236,7 +236,7 @@ absl::StatusOr<int> Consume(Session& session) {
       .is_over = [&] { return stopped != 0 || (stops_at_end && ends.AreAllReached()); },
       .out_descriptor = STDOUT_FILENO};
   RecordPrinter printer(*consumer, invocation.out, std::move(limits));
-  const absl::Status status = printer.Run([&](const records::Record& record, std::string& out) {
+  const absl::Status status = printer.Run([&](const rdkafka::Record& record, std::string& out) {
     should_announce_wait = false;
     out += LineOf(session, record);
     return absl::OkStatus();

@@ -47,7 +47,7 @@ class RecordDefaults {
   }
 
   // A record's own key takes precedence over --key.
-  void AddTo(records::Record& record) const {
+  void AddTo(rdkafka::Record& record) const {
     if (!record.key && key_) record.key = key_;
     record.partition = partition_;
     for (const auto& [name, value] : headers_) record.headers.push_back({name, value});
@@ -65,7 +65,7 @@ class DeliveryReport {
   DeliveryReport(Session& session, std::string topic)
       : session_(session), topic_(std::move(topic)) {}
 
-  void Add(const records::Delivery& delivery) {
+  void Add(const rdkafka::Delivery& delivery) {
     const MutexLock lock(mutex_);
     if (!delivery.status.ok()) {
       if (++lost_ == 1) error_ = delivery.status;
@@ -104,12 +104,12 @@ class DeliveryReport {
   Mutex mutex_;
   size_t written_ ABSL_GUARDED_BY(mutex_) = 0;
   size_t lost_ ABSL_GUARDED_BY(mutex_) = 0;
-  records::Delivery last_ ABSL_GUARDED_BY(mutex_);
+  rdkafka::Delivery last_ ABSL_GUARDED_BY(mutex_);
   absl::Status error_ ABSL_GUARDED_BY(mutex_);  // The first delivery error.
   bool is_printed_ ABSL_GUARDED_BY(mutex_) = false;
 };
 
-using Send = std::function<void(records::Record record)>;
+using Send = std::function<void(rdkafka::Record record)>;
 
 absl::Status SendJsonLines(LineSplitter& lines, const std::string& source, const Send& send) {
   int64_t number = 0;
@@ -142,7 +142,7 @@ absl::Status SendLines(const Options& options, std::istream& in, const Send& sen
   if (!separator.empty()) properties = {{"parse.key", "true"}, {"key.separator", separator}};
   ASSIGN_OR_RETURN(LineParser parser, LineParser::Make(properties));
   for (std::string line; lines.Next(line);) {
-    const absl::StatusOr<records::Record> record = parser.Parse(line);
+    const absl::StatusOr<rdkafka::Record> record = parser.Parse(line);
     if (!record.ok()) {
       return WithHint(record.status(),
                       fmt::format("Each line must be KEY{}VALUE. Correct this line, and "
@@ -169,7 +169,7 @@ absl::Status SendAll(Session& session, const std::string& file_text, const Send&
     return SendLines(options, session.invocation().in, send);
   }
   for (size_t i = 1; i < words.size(); ++i) {
-    records::Record record;
+    rdkafka::Record record;
     record.value = words[i];
     send(std::move(record));
   }
@@ -223,16 +223,16 @@ absl::StatusOr<int> Produce(Session& session) {
 
   std::signal(SIGPIPE, SIG_IGN);  // Keep producing even if standard output is closed.
   DeliveryReport report(session, topic);
-  std::unique_ptr<records::Producer> producer;
+  std::unique_ptr<rdkafka::Producer> producer;
   // The process exits right after this callback, so the error has no recipient.
   FlushOnSignal signal([&](size_t lost) { report.PrintSummary(lost).IgnoreError(); });
-  records::Producer::Events events;
+  rdkafka::Producer::Events events;
   events.warn = [&](std::string_view line) { session.ShowWarning(line); };
-  events.delivered = [&](const records::Delivery& delivery) { report.Add(delivery); };
+  events.delivered = [&](const rdkafka::Delivery& delivery) { report.Add(delivery); };
   ASSIGN_OR_RETURN(
-      producer, records::Producer::Make(properties, topic, session.invocation().network, events));
+      producer, rdkafka::Producer::Make(properties, topic, session.invocation().network, events));
   signal.Watch(*producer);
-  const absl::Status status = SendAll(session, text, [&](records::Record record) {
+  const absl::Status status = SendAll(session, text, [&](rdkafka::Record record) {
     defaults.AddTo(record);
     signal.Send(record);
   });

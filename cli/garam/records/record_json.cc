@@ -46,9 +46,9 @@ absl::StatusOr<std::optional<std::string>> BytesOf(const ExactJson& document,
 
 }  // namespace
 
-json::object ToJson(const records::Record& record) {
+json::object ToJson(const rdkafka::Record& record) {
   json::array headers;
-  for (const records::Header& header : record.headers) {
+  for (const rdkafka::Header& header : record.headers) {
     headers.push_back(json::object{{"key", ValueOf(header.key)}, {"value", ValueOf(header.value)}});
   }
   return {{"topic", record.topic},        {"partition", record.partition},
@@ -79,8 +79,8 @@ absl::StatusOr<ParsedRecord> ParsedRecord::Parse(const std::string& line) {
   return record;
 }
 
-records::Record ParsedRecord::Get() const {
-  records::Record record;
+rdkafka::Record ParsedRecord::Get() const {
+  rdkafka::Record record;
   record.key = key_;
   record.value = value_;
   for (const auto& [name, value] : headers_) record.headers.push_back({name, value});

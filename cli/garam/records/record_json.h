@@ -13,7 +13,7 @@
 namespace garam::cli {
 
 // Bytes that are not valid UTF-8 become {"base64": "..."}.
-boost::json::object ToJson(const records::Record& record);
+boost::json::object ToJson(const rdkafka::Record& record);
 
 // A record that owns its bytes.
 class ParsedRecord {
@@ -23,7 +23,7 @@ class ParsedRecord {
   static absl::StatusOr<ParsedRecord> Parse(const std::string& line);
 
   // The result points into this object.
-  records::Record Get() const;
+  rdkafka::Record Get() const;
 
  private:
   using Text = std::optional<std::string>;

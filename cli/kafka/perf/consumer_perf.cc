@@ -85,7 +85,7 @@ class JoinTime {
   size_t assigned_ = 0;
 };
 
-absl::StatusOr<ConsumerStats> Read(records::Consumer& consumer,
+absl::StatusOr<ConsumerStats> Read(rdkafka::Consumer& consumer,
                                    const ConsumerPerfSettings& settings, JoinTime& join,
                                    int64_t begin, std::ostream& out) {
   ConsumerStats all{.begin = begin};
@@ -93,7 +93,7 @@ absl::StatusOr<ConsumerStats> Read(records::Consumer& consumer,
   int64_t last_record = begin;
   while (all.records < settings.records) {
     // Read the clock once for up to 500 available records, not once for each.
-    ASSIGN_OR_RETURN(const records::Record* record, consumer.Poll(kConsumerPerfPollTimeout));
+    ASSIGN_OR_RETURN(const rdkafka::Record* record, consumer.Poll(kConsumerPerfPollTimeout));
     all.end = SystemClock().WallMs();
     if (record == nullptr && all.end - last_record > settings.timeout_ms) {
       out << PerfTimeoutWarning(settings);
@@ -133,13 +133,13 @@ absl::StatusOr<int> MeasureConsumer(Invocation& invocation, const Options& optio
   ASSIGN_OR_RETURN(const client::Properties properties, ConsumerPerfProperties(options));
   const int64_t begin = SystemClock().WallMs();
   JoinTime join(begin);
-  records::Consumer::Events events;
+  rdkafka::Consumer::Events events;
   events.warn = [&](std::string_view line) { LogWarning(invocation, line); };
   events.rebalanced = [&](size_t assigned, bool /*is_given*/) {
     join.OnRebalance(assigned, SystemClock().WallMs());
   };
-  ASSIGN_OR_RETURN(const std::unique_ptr<records::Consumer> consumer,
-                   records::Consumer::Make(properties, invocation.network, events));
+  ASSIGN_OR_RETURN(const std::unique_ptr<rdkafka::Consumer> consumer,
+                   rdkafka::Consumer::Make(properties, invocation.network, events));
   RETURN_IF_ERROR(SubscribeFromOptions(options, *consumer));
   ASSIGN_OR_RETURN(const ConsumerStats all, Read(*consumer, settings, join, begin, out));
   if (!settings.has_intervals) out << ConsumerTotal(all, settings.date_format);

@@ -188,8 +188,8 @@ class Payload {
   }
 
   // The record's key and value are valid until the next call.
-  records::Record Next(int64_t number) {
-    records::Record record;
+  rdkafka::Record Next(int64_t number) {
+    rdkafka::Record record;
     if (keys_ > 0) {
       const auto count = static_cast<uint64_t>(keys_);
       key_ = std::to_string((is_key_random_ ? random_() : static_cast<uint64_t>(number)) % count);
@@ -254,7 +254,7 @@ class Report {
     }
   }
 
-  void Add(const records::Delivery& delivery) {
+  void Add(const rdkafka::Delivery& delivery) {
     if (!delivery.status.ok()) {
       const std::string text = ErrorText(delivery.status);
       if (++failures_[text] == 1) LogError(invocation_, delivery.status);
@@ -296,7 +296,7 @@ class Report {
 
 // Sends `count` records at no more than `throughput` per second. Uses transactions if `commit_ms`
 // is positive.
-absl::Status SendAll(records::Producer& producer, Payload& payload, int64_t count,
+absl::Status SendAll(rdkafka::Producer& producer, Payload& payload, int64_t count,
                      double throughput, int64_t commit_ms) {
   using std::chrono::steady_clock;
   const auto begin = steady_clock::now();
@@ -340,12 +340,12 @@ absl::StatusOr<int> MeasureProducer(Invocation& invocation, const Options& optio
   ASSIGN_OR_RETURN(Payload payload, Payload::Make(options, invocation.out));
   ASSIGN_OR_RETURN(const client::Properties properties, ProducerPerfProperties(options));
   Report report(invocation, options);
-  records::Producer::Events events;
+  rdkafka::Producer::Events events;
   events.warn = [&](std::string_view line) { LogWarning(invocation, line); };
-  events.delivered = [&](const records::Delivery& delivery) { report.Add(delivery); };
+  events.delivered = [&](const rdkafka::Delivery& delivery) { report.Add(delivery); };
   ASSIGN_OR_RETURN(
-      const std::unique_ptr<records::Producer> producer,
-      records::Producer::Make(properties, *options.Text("topic"), invocation.network, events));
+      const std::unique_ptr<rdkafka::Producer> producer,
+      rdkafka::Producer::Make(properties, *options.Text("topic"), invocation.network, events));
   const int64_t commit_ms = properties.contains("transactional.id")
                                 ? options.Number("transaction-duration-ms").value_or(3000)
                                 : 0;

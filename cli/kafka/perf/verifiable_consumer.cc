@@ -59,7 +59,7 @@ constexpr SubcommandSyntax kVerifiableConsumerSyntax{
 struct VerifiableConsumerSettings {
   client::GroupMembership::Settings membership;
   client::ClientSettings client;
-  client::Properties reader;  // For records::Consumer, which only fetches.
+  client::Properties reader;  // For rdkafka::Consumer, which only fetches.
   std::string reset_policy;
   int32_t poll_records_max = 0;
   std::optional<client::milliseconds> auto_commit_interval;
@@ -262,11 +262,11 @@ class VerifiableConsumer {
 
   absl::Status OpenReader() {
     RETURN_IF_ERROR(FindPositions());
-    std::vector<records::Position> positions;
+    std::vector<rdkafka::Position> positions;
     for (const auto& [each, offset] : positions_)
       positions.push_back({topic_, each.partition, offset});
     ASSIGN_OR_RETURN(auto reader,
-                     records::Consumer::Make(settings_.reader, invocation_.network, {warn_}));
+                     rdkafka::Consumer::Make(settings_.reader, invocation_.network, {warn_}));
     RETURN_IF_ERROR(reader->Assign(positions));
     reader_ = std::move(reader);
     return absl::OkStatus();
@@ -275,7 +275,7 @@ class VerifiableConsumer {
   // Adds the available records to `ranges`. Records read before an error are still added.
   absl::Status Read(std::map<int32_t, Range>& ranges) {
     for (int32_t count = 0; count < settings_.poll_records_max && records_left_ > 0; ++count) {
-      ASSIGN_OR_RETURN(const records::Record* const record,
+      ASSIGN_OR_RETURN(const rdkafka::Record* const record,
                        reader_->Poll(count == 0 ? kPollTimeout : client::milliseconds(0)));
       if (record == nullptr) break;
       --records_left_;
@@ -348,7 +348,7 @@ class VerifiableConsumer {
   client::Client client_;
   const std::unique_ptr<client::GroupMembership> membership_;
   Positions positions_;                        // The next offset of each assigned partition.
-  std::unique_ptr<records::Consumer> reader_;  // Recreated after each assignment change.
+  std::unique_ptr<rdkafka::Consumer> reader_;  // Recreated after each assignment change.
   int64_t records_left_ = 0;
   client::Time last_auto_commit_{};
 };

@@ -102,12 +102,12 @@ absl::StatusOr<client::Properties> ConsoleConsumerProperties(const Options& opti
 
 absl::StatusOr<int64_t> OffsetOf(const Options& options) {
   if (!options.Has("offset")) {
-    return options.Has("from-beginning") ? records::kFromBeginning : records::kFromEnd;
+    return options.Has("from-beginning") ? rdkafka::kFromBeginning : rdkafka::kFromEnd;
   }
   const std::string text = *options.Text("offset");
   const std::string lower = absl::AsciiStrToLower(text);
-  if (lower == "earliest") return records::kFromBeginning;
-  if (lower == "latest") return records::kFromEnd;
+  if (lower == "earliest") return rdkafka::kFromBeginning;
+  if (lower == "latest") return rdkafka::kFromEnd;
   int64_t offset = -1;
   if (ParseNumber(text, offset) && offset >= 0) return offset;
   return UsageError(
@@ -116,7 +116,7 @@ absl::StatusOr<int64_t> OffsetOf(const Options& options) {
                   text));
 }
 
-absl::Status Subscribe(const Options& options, int64_t offset, records::Consumer& consumer) {
+absl::Status Subscribe(const Options& options, int64_t offset, rdkafka::Consumer& consumer) {
   if (!options.Has("partition")) return SubscribeFromOptions(options, consumer);
   const auto partition = static_cast<int32_t>(*options.Number("partition"));
   return consumer.Assign({{*options.Text("topic"), partition, offset}});
@@ -125,7 +125,7 @@ absl::Status Subscribe(const Options& options, int64_t offset, records::Consumer
 // A record that cannot be formatted causes kDataLoss, unless --skip-message-on-error is given.
 absl::Status Print(Invocation& invocation, const Options& options, Formatter& formatter,
                    RecordPrinter& printer) {
-  return printer.Run([&](const records::Record& record, std::string& out) {
+  return printer.Run([&](const rdkafka::Record& record, std::string& out) {
     const absl::Status status = formatter.Write(record, out);
     if (status.ok()) return status;
     if (!options.Has("skip-message-on-error")) return absl::DataLossError(status.message());
@@ -145,8 +145,8 @@ absl::StatusOr<int> Consume(Invocation& invocation, const Options& options) {
   std::signal(SIGPIPE, SIG_IGN);  // With `| head`, still close the consumer cleanly.
   std::atomic<int> stopped = 0;
   const StopSignal stop([&stopped](int exit_code) { stopped = exit_code; });
-  absl::StatusOr<std::unique_ptr<records::Consumer>> consumer =
-      records::Consumer::Make(properties, invocation.network,
+  absl::StatusOr<std::unique_ptr<rdkafka::Consumer>> consumer =
+      rdkafka::Consumer::Make(properties, invocation.network,
                               {[&](std::string_view line) { LogWarning(invocation, line); }, {}});
   if (!consumer.ok())
     return ReportConsumerError(invocation, absl::DataLossError(consumer.status().message()));

@@ -25,7 +25,7 @@ class Formatter {
   virtual ~Formatter() = default;
 
   // Appends the record's text to `out`. An error affects only this record.
-  virtual absl::Status Write(const records::Record& record, std::string& out) = 0;
+  virtual absl::Status Write(const rdkafka::Record& record, std::string& out) = 0;
 };
 
 }  // namespace garam::cli

@@ -40,7 +40,7 @@ absl::StatusOr<client::Properties> ReadPropertiesOf(const Options& options,
   return client::ResolveReferences(std::move(properties));
 }
 
-absl::Status SubscribeFromOptions(const Options& options, records::Consumer& consumer) {
+absl::Status SubscribeFromOptions(const Options& options, rdkafka::Consumer& consumer) {
   if (const auto topic = options.Text("topic")) return consumer.Subscribe({*topic});
   ASSIGN_OR_RETURN(const TopicFilter filter, TopicFilter::CompilePattern(*options.Text("include")));
   return consumer.SubscribeMatching(

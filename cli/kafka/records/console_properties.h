@@ -44,7 +44,7 @@ absl::StatusOr<client::Properties> ReadPropertiesOf(const Options& options,
                                                     std::string_view pairs_option);
 
 // Subscribes to --topic, or to the topics that match --include.
-absl::Status SubscribeFromOptions(const Options& options, records::Consumer& consumer);
+absl::Status SubscribeFromOptions(const Options& options, rdkafka::Consumer& consumer);
 
 // Returns a usage error unless --bootstrap-server is a list of host:port. Kafka's console commands
 // check this before they connect.

@@ -59,10 +59,10 @@ absl::Status CheckConsoleShareOptions(const Options& options, std::ostream& out)
   return CheckRenamedConsoleOptions(options, kConsoleShareConfig, out);
 }
 
-records::Record RecordToFormat(const client::ShareDelivery& delivery,
+rdkafka::Record RecordToFormat(const client::ShareDelivery& delivery,
                                const client::ShareRecord& shared) {
-  using TimestampType = records::Record::TimestampType;
-  records::Record record{.topic = delivery.topic,
+  using TimestampType = rdkafka::Record::TimestampType;
+  rdkafka::Record record{.topic = delivery.topic,
                          .partition = delivery.id.partition,
                          .offset = shared.offset,
                          .timestamp_type = shared.batch.log_append_time()

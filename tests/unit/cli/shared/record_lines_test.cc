@@ -11,8 +11,8 @@
 namespace garam::cli {
 namespace {
 
-using records::Header;
-using records::Record;
+using rdkafka::Header;
+using rdkafka::Record;
 using testing::ElementsAre;
 using testing::IsEmpty;
 

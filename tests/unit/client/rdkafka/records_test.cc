@@ -8,7 +8,7 @@
 #include "client/rdkafka/settings.h"
 #include "client/rdkafka/warning_text.h"
 
-namespace garam::records {
+namespace garam::rdkafka {
 namespace {
 
 using testing::ElementsAre;
@@ -208,4 +208,4 @@ TEST(Partitioner, FollowsKafkasProperties) {
 }
 
 }  // namespace
-}  // namespace garam::records
+}  // namespace garam::rdkafka

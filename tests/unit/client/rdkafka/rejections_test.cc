@@ -5,7 +5,7 @@
 #include "proto/kafka/describe_configs.h"
 #include "tests/unit/client/core/fake_network.h"
 
-namespace garam::records {
+namespace garam::rdkafka {
 namespace {
 
 // Topic t has min.insync.replicas=2 and three partitions, each with one of three replicas in sync.
@@ -62,4 +62,4 @@ TEST_F(RejectionsTest, MinInSyncReplicasAppliesToPartitionsThatHaveALeader) {
 }
 
 }  // namespace
-}  // namespace garam::records
+}  // namespace garam::rdkafka

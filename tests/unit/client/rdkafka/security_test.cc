@@ -9,7 +9,7 @@
 #include "security/tls/authority.h"
 #include "tests/unit/client/core/fake_network.h"
 
-namespace garam::records {
+namespace garam::rdkafka {
 namespace {
 
 TEST(RecordsSecurity, LibrdkafkaGetsPemTextAndTheLogin) {
@@ -49,4 +49,4 @@ TEST(RecordsSecurity, ProducersAndConsumersFailAtOnceWithoutALogin) {
 }
 
 }  // namespace
-}  // namespace garam::records
+}  // namespace garam::rdkafka

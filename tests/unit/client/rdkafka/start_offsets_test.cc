@@ -6,7 +6,7 @@
 #include "proto/kafka/list_offsets.h"
 #include "tests/unit/client/core/fake_network.h"
 
-namespace garam::records {
+namespace garam::rdkafka {
 namespace {
 
 // Topic t has the offsets 10 to 19 in each partition, with the offset as the time in seconds, and
@@ -102,4 +102,4 @@ TEST_F(StartOffsetsTest, SkipsOldRecordsOfAPartitionThatHadNoLeader) {
 }
 
 }  // namespace
-}  // namespace garam::records
+}  // namespace garam::rdkafka

@@ -12,7 +12,7 @@ using testing::HasSubstr;
 using testing::StartsWith;
 
 TEST(RecordJson, RoundTrips) {
-  records::Record record{.topic = "orders",
+  rdkafka::Record record{.topic = "orders",
                          .partition = 2,
                          .offset = 7,
                          .timestamp_ms = 1'700'000'000'000,
@@ -32,7 +32,7 @@ TEST(RecordJson, RoundTrips) {
 }
 
 TEST(RecordJson, KeepsAHeaderKeyThatIsNotUtf8) {
-  records::Record record;
+  rdkafka::Record record;
   record.headers = {{"\xC1\xD6", "v"}};
   const auto parsed = ParsedRecord::Parse(boost::json::serialize(ToJson(record)));
   ASSERT_TRUE(parsed.ok()) << parsed.status();

@@ -11,7 +11,7 @@
 namespace garam::cli {
 namespace {
 
-using records::Record;
+using rdkafka::Record;
 using std::string_literals::operator""s;
 using testing::ElementsAre;
 using testing::HasSubstr;
