@@ -36,4 +36,4 @@ target_link_libraries(garam_rdkafka PRIVATE PkgConfig::RDKAFKA)
 garam_library(garam_special_clients
   SOURCES async/ share/ verifiable/
   COLD async/cluster.cc async/host_addresses.cc verifiable/verifiable_assignors.cc verifiable/verifiable_membership.cc
-  DEPS garam_client)
+  DEPS garam_admin garam_client)
