@@ -62,6 +62,15 @@ std::optional<Configuration> PromoteCaughtUp(Configuration next, const WantedMem
   return next;
 }
 
+// The configuration without the witness and the excluded voter. It needs no joint step, because
+// every quorum of `members` contains a majority of the other voters.
+Configuration WithoutWitness(Configuration members) {
+  const NodeId excluded = members.witness->excluded;
+  std::erase_if(members.voters, [excluded](const Member& voter) { return voter.node == excluded; });
+  members.witness.reset();
+  return members;
+}
+
 }  // namespace
 
 bool HasMembers(const Configuration& current, const WantedMembers& wanted) {
@@ -86,6 +95,9 @@ std::optional<Configuration> NextConfiguration(const Configuration& current, boo
   next.learners = current.learners;
   next.witness = current.witness;
   if (current.joint()) return next;  // Out of it, whatever is wanted by now.
+  if (current.witness && LostVoters(current, wanted).contains(current.witness->excluded)) {
+    return WithoutWitness(current);
+  }
 
   const std::vector<Member> staying = LearnersBeside(current.voters, wanted.learners);
   const std::vector<Member> newcomers = LearnersBeside(current.voters, wanted.voters);
@@ -107,15 +119,19 @@ std::optional<Configuration> NextConfiguration(const Configuration& current, boo
   return next;
 }
 
-std::optional<Configuration> WithoutWitness(const Configuration& members,
-                                            const std::set<NodeId>& lost) {
-  if (members.joint() || !members.witness) return std::nullopt;
-  const NodeId excluded = members.witness->excluded;
-  if (!lost.contains(excluded)) return std::nullopt;
-  Configuration next = members;
-  std::erase_if(next.voters, [&](const Member& voter) { return voter.node == excluded; });
-  next.witness.reset();
-  return next;
+std::set<NodeId> LostVoters(const Configuration& current, const WantedMembers& wanted) {
+  std::set<NodeId> lost;
+  if (wanted.version < current.version) return lost;  // The caller's metadata is behind.
+  for (const Member& voter : wanted.voters) {
+    if (current.IsVoter(voter.node) && !current.MayStand(voter.node, voter.incarnation)) {
+      lost.insert(voter.node);
+    }
+  }
+  for (const auto& [node, incarnation] : current.Witnesses()) {
+    const std::optional<Member>& witness = wanted.witness;
+    if (witness && witness->node == node && witness->incarnation != incarnation) lost.insert(node);
+  }
+  return lost;
 }
 
 }  // namespace garam::raft

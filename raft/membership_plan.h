@@ -35,15 +35,14 @@ struct WantedMembers {
 
 // What the leader should propose next: nothing while `current` (the latest in its log) is not
 // committed or follows a later wish, while newcomers are still catching up, and when all is as
-// wanted.
+// wanted. If the voter that the replication set excludes is lost, the first step removes it and the
+// witness.
 std::optional<Configuration> NextConfiguration(const Configuration& current, bool committed,
                                                const WantedMembers& wanted,
                                                const std::function<bool(NodeId)>& caught_up);
 
-// The configuration without the witness and the excluded voter, if that voter is among `lost`. It
-// needs no joint step, because every quorum of `members` contains a majority of the other voters.
-std::optional<Configuration> WithoutWitness(const Configuration& members,
-                                            const std::set<NodeId>& lost);
+// The nodes that `current` still counts as voters or witnesses, although they have lost that state.
+std::set<NodeId> LostVoters(const Configuration& current, const WantedMembers& wanted);
 
 // Whether the members are those that are wanted, whatever wish they were made for.
 bool HasMembers(const Configuration& current, const WantedMembers& wanted);

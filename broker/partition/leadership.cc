@@ -154,19 +154,7 @@ bool Leadership::HasLostReplica(NodeId node) const {
 }
 
 std::set<NodeId> Leadership::LostVoters() const {
-  const raft::Configuration& members = context_.replica.core().configuration();
-  std::set<NodeId> lost;
-  if (wanted_.version < members.version) return lost;  // This broker's metadata is behind.
-  for (const raft::Member& wanted : wanted_.voters) {
-    if (members.IsVoter(wanted.node) && !members.MayStand(wanted.node, wanted.incarnation)) {
-      lost.insert(wanted.node);
-    }
-  }
-  for (const auto& [node, incarnation] : members.Witnesses()) {
-    const std::optional<raft::Member>& wanted = wanted_.witness;
-    if (wanted && wanted->node == node && wanted->incarnation != incarnation) lost.insert(node);
-  }
-  return lost;
+  return raft::LostVoters(context_.replica.core().configuration(), wanted_);
 }
 
 void Leadership::TickIsr() {
@@ -284,20 +272,16 @@ void Leadership::Reconfigure() {
   if (was_only_voter && core.configuration_index() > core.durable_index()) {
     return context_.replica.log().Flush();
   }
-  const std::set<NodeId> lost = LostVoters();
-  if (context_.replica.StepDownWithout(lost)) return;
+  if (context_.replica.StepDownWithout(LostVoters())) return;
   const bool committed = core.configuration_index() <= core.commit_index();
   if (raft::IsAsWanted(core.configuration(), wanted_)) {
     if (!committed) return;
     members_reported_ = true;
     return events_.members(group, LogIndex(static_cast<int64_t>(wanted_.version)));
   }
-  std::optional<raft::Configuration> next;
-  if (committed) next = raft::WithoutWitness(core.configuration(), lost);
-  if (!next) {
-    next = raft::NextConfiguration(core.configuration(), committed, wanted_,
-                                   [&core](NodeId node) { return core.IsCaughtUp(node); });
-  }
+  const std::optional<raft::Configuration> next =
+      raft::NextConfiguration(core.configuration(), committed, wanted_,
+                              [&core](NodeId node) { return core.IsCaughtUp(node); });
   if (!next || !WitnessesCanAgree(core, *next, wanted_) || NeedsHungVoter(core, *next)) return;
   LogEntry entry{LogIndex(0), core.term(), EntryKind::kConfiguration, Bytes::Take(next->Encode())};
   // A membership change must follow a committed entry of the leader's own term (pitfall 11).

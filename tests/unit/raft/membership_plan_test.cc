@@ -83,6 +83,22 @@ TEST(MembershipPlanTest, AJointStepIsEndedBeforeAnotherBegins) {
   EXPECT_EQ(Next(joint, {Of(1), Of(2), Of(3)}), (Configuration{{Of(2), Of(3), Of(4)}, {}, {}}));
 }
 
+TEST(MembershipPlanTest, AnExcludedVoterThatHasLostItsDiskLeavesWithTheWitnessInOneStep) {
+  Configuration current{{Of(1), Of(2)}, {}, {}, 6};
+  current.witness = {NodeId(3), Incarnation(3), /*excluded=*/NodeId(2)};
+  const WantedMembers wanted{7, {Of(1), Of(2, 22)}, {}, Of(3)};
+  const auto next = [&](bool committed) {
+    return NextConfiguration(current, committed, wanted, [](NodeId) { return true; });
+  };
+  EXPECT_THAT(LostVoters(current, wanted), ::testing::ElementsAre(NodeId(2)));
+  EXPECT_EQ(next(/*committed=*/true), (Configuration{{Of(1)}, {}, {}, 6}));
+  EXPECT_EQ(next(/*committed=*/false), std::nullopt);
+
+  current.witness->excluded = kNoNode;
+  EXPECT_EQ(next(/*committed=*/true),
+            (Configuration{current.voters, {}, {Learner(2, 22)}, 7, current.witness}));
+}
+
 // A leader that has not heard of the latest wish must not undo what was done for it.
 TEST(MembershipPlanTest, LearnersThatAreToStayComeAndGoAtOnce) {
   const WantedMembers wanted{7, {Of(1), Of(2), Of(3)}, {Learner(4), Learner(5)}};
