@@ -290,13 +290,15 @@ class Core {
   NodeId HealthySuccessor(MonoTime now) const;
   std::set<NodeId> NodesUnableToVote() const;
   bool WritesNeedHungVoter() const;
-  bool SkipProbeIfHung(NodeId node, Progress& peer);
+  bool SkipsProbes(NodeId node) const;
   bool ReportsGapOfHungNode(const Message& message) const;
   Duration CandidacyDelay() const;
 
   // leading.cc
   void StepAppendReply(NodeId from, const AppendReply& reply, MonoTime now);
   void HandleReject(NodeId from, Progress& peer, const AppendReply& reply, MonoTime now);
+  enum class Probe { kWithEntries, kEmpty };
+  bool EnterProbe(NodeId node, Progress& peer, Probe probe);
   void MaybeSend(NodeId node, Progress& peer, MonoTime now);
   void SendEntries(NodeId node, Progress& peer, std::vector<LogEntry> entries, MonoTime now);
   void SendEmpty(NodeId node, Progress& peer, MonoTime now);

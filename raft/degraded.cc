@@ -25,7 +25,8 @@ void Core::NodeDegraded(NodeId node, Degradation degradation, MonoTime now) {
     ScheduleResignation(now);
     FitReplicationSet(now);
     const auto found = progress_.find(node);
-    if (found != progress_.end() && SkipProbeIfHung(node, found->second)) {
+    if (found != progress_.end() && found->second.state == PeerState::kProbe && SkipsProbes(node)) {
+      EnterProbe(node, found->second, Probe::kEmpty);
       MaybeSend(node, found->second, now);
     }
   } else if (role_ == Role::kFollower && leader_ == node && has_live_leader()) {
@@ -35,14 +36,7 @@ void Core::NodeDegraded(NodeId node, Degradation degradation, MonoTime now) {
 
 // A hung node cannot store a new term, so it may acknowledge no probe. It can still apply committed
 // metadata from memory, and its clients need that.
-bool Core::SkipProbeIfHung(NodeId node, Progress& peer) {
-  if (group() != kMetadataGroup || !IsHung(node) || peer.state != PeerState::kProbe) return false;
-  peer.state = PeerState::kReplicate;
-  peer.rejected = peer.awaiting = false;
-  peer.ClearInflight();
-  peer.session = ++last_session_;  // Rejections of earlier appends would repeat the entries.
-  return true;
-}
+bool Core::SkipsProbes(NodeId node) const { return group() == kMetadataGroup && IsHung(node); }
 
 // Such a rejection need not wait for the term to be stored: it acknowledges no entry and no round.
 bool Core::ReportsGapOfHungNode(const Message& message) const {

@@ -74,10 +74,24 @@ void Core::RebuildProgress(MonoTime now) {
     peer.session = Mutated(Mutation::kOldConversation) ? 1 : ++last_session_;
     peer.next = last_index() + 1;
     peer.last_ack = now;
-    SkipProbeIfHung(node, peer);
+    EnterProbe(node, peer, Probe::kWithEntries);
     progress_.emplace(node, std::move(peer));
   }
   ScheduleResignation(now);
+}
+
+// Makes the next append to `node` a probe, and returns true. A node that skips probes enters the
+// replicate state instead.
+bool Core::EnterProbe(NodeId node, Progress& peer, Probe probe) {
+  const bool probes = !SkipsProbes(node);
+  peer.state = probes ? PeerState::kProbe : PeerState::kReplicate;
+  peer.rejected = probes && probe == Probe::kEmpty;
+  peer.awaiting = false;
+  if (!probes) {
+    peer.ClearInflight();
+    peer.session = ++last_session_;  // Rejections of earlier appends would repeat the entries.
+  }
+  return probes;
 }
 
 void Core::SendToAll(MonoTime now) {
@@ -210,12 +224,9 @@ void Core::HandleReject(NodeId from, Progress& peer, const AppendReply& reply, M
   peer.next = std::max(std::min(reply.prev_index, agree_at_most + 1), peer.written + 1);
   peer.ClearInflight();
   peer.told_commit = peer.commit;
-  peer.state = PeerState::kProbe;
-  peer.rejected = true;
-  peer.awaiting = false;
   peer.reading.reset();
   peer.retry_at.reset();
-  SkipProbeIfHung(from, peer);
+  EnterProbe(from, peer, Probe::kEmpty);
   MaybeSend(from, peer, now);
 }
 
@@ -285,9 +296,8 @@ void Core::PeerReset(NodeId node, MonoTime now) {
   fresh.life = found->second.life;
   fresh.session = ++last_session_;
   fresh.next = last_index() + 1;
-  fresh.rejected = true;  // It probably has most of it: ask before sending anything.
   fresh.last_ack = found->second.last_ack;
-  SkipProbeIfHung(node, fresh);
+  EnterProbe(node, fresh, Probe::kEmpty);  // It probably has most of the log.
   found->second = std::move(fresh);
   MaybeSend(node, found->second, now);
 }
@@ -425,13 +435,12 @@ void Core::TickLeader(MonoTime now) {
     if (!peer.retry_at || now < *peer.retry_at || !Outstanding(node, peer)) continue;
     peer.retry_at = now + timing.append_retry;
     peer.awaiting = false;
-    if (SkipProbeIfHung(node, peer)) MaybeSend(node, peer, now);
     if (peer.state == PeerState::kProbe) {
-      peer.rejected = true;
+      const bool probes = EnterProbe(node, peer, Probe::kEmpty);
       MaybeSend(node, peer, now);
-    } else if (!peer.reading) {
-      SendEmpty(node, peer, now);  // Pitfall 37: also when the window is full.
+      if (probes) continue;
     }
+    if (!peer.reading) SendEmpty(node, peer, now);  // Pitfall 37: also when the window is full.
   }
 }
 
