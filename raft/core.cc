@@ -18,10 +18,6 @@ namespace {
 // A newcomer that lacks so little of what is committed votes from now on: it will have it soon.
 constexpr int64_t kCaughtUpEntries = 64;
 
-// Messages that wait for a term or a vote to be stored. The disk may hang, and Raft tolerates the
-// loss of the oldest.
-constexpr size_t kHeldMessagesMax = 32;
-
 // Whether `voters` and `witnesses` make a quorum together with the members that `counts` accepts.
 bool IsQuorum(const Configuration& members, std::set<NodeId> voters, WitnessVotes witnesses,
               absl::FunctionRef<bool(NodeId)> counts) {
@@ -36,6 +32,8 @@ bool IsQuorum(const Configuration& members, std::set<NodeId> voters, WitnessVote
 
 }  // namespace
 
+const std::map<NodeId, Progress> Core::kNoPeers;
+
 Core::Core(CoreOptions options, InitialState state, Random& random, MonoTime now)
     : options_(std::move(options)),
       random_(random),
@@ -48,11 +46,11 @@ Core::Core(CoreOptions options, InitialState state, Random& random, MonoTime now
   // Entries are written beside the hard state, not after it: a crash may keep an entry of a term
   // and lose the term. Nothing was promised in that term, for promises wait for both.
   if (log_.last_term() > term()) SetHardState({log_.last_term(), kNoNode, Incarnation(0)});
-  commit_told_ = commit_;
-  role_told_ = CurrentRole();
+  output_.commit_told = commit_;
+  output_.role_told = CurrentRole();
   const std::vector<NodeId> voters = configuration().VoterNodes();
   if (voters.size() == 1 && voters[0] == self() && MayStand()) {
-    election_at_ = now;  // Nobody to wait for.
+    timer_.election_at = now;  // Nobody to wait for.
   } else {
     ArmElection(options_.timing.election, options_.timing.election_jitter, now);
   }
@@ -98,55 +96,45 @@ void Core::Tick(MonoTime now) {
 }
 
 std::optional<MonoTime> Core::NextDeadline() const {
-  return is_leader() ? LeaderDeadline() : election_at_;
+  return is_leader() ? LeaderDeadline() : timer_.election_at;
 }
 
 bool Core::has_ready() const {
-  return hard_state_pending_ || log_.has_write() || !messages_.empty() || !reads_.empty() ||
-         commit_ != commit_told_ || !(CurrentRole() == role_told_) || copy_from_.has_value() ||
-         confirmed_round_ != round_told_;
+  return hard_state_.has_write() || log_.has_write() || !output_.messages.empty() ||
+         !output_.reads.empty() || commit_ != output_.commit_told ||
+         !(CurrentRole() == output_.role_told) || output_.copy_from.has_value() ||
+         rounds_.confirmed != output_.round_told;
 }
 
 Ready Core::TakeReady() {
-  GARAM_CHECK(commit_told_ <= commit_ && commit_ <= last_index(),
-              "commit index {}, reported {}, last index {}", commit_.value(), commit_told_.value(),
-              last_index().value());
+  GARAM_CHECK(output_.commit_told <= commit_ && commit_ <= last_index(),
+              "commit index {}, reported {}, last index {}", commit_.value(),
+              output_.commit_told.value(), last_index().value());
   Ready ready;
-  ready.seq = ++last_seq_;
-  if (hard_state_pending_) {
-    hard_state_pending_ = false;
-    ready.hard_state = hard_state_;
-    hard_states_in_flight_.emplace_back(ready.seq, hard_state_version_);
-  }
+  ready.seq = ++output_.last_seq;
+  if (hard_state_.has_write()) ready.hard_state = hard_state_.TakeWrite(ready.seq);
   if (log_.has_write()) log_.TakeWrite(ready.seq, &ready.truncate_from, &ready.entries);
-  ready.messages = std::exchange(messages_, {});
-  ready.reads = std::exchange(reads_, {});
-  ready.copy_from = std::exchange(copy_from_, std::nullopt);
-  if (confirmed_round_ != round_told_) {
-    ready.confirmed_round = confirmed_round_;
-    round_told_ = confirmed_round_;
+  ready.messages = std::exchange(output_.messages, {});
+  ready.reads = std::exchange(output_.reads, {});
+  ready.copy_from = std::exchange(output_.copy_from, std::nullopt);
+  if (rounds_.confirmed != output_.round_told) {
+    ready.confirmed_round = rounds_.confirmed;
+    output_.round_told = rounds_.confirmed;
   }
-  if (commit_ != commit_told_) {
+  if (commit_ != output_.commit_told) {
     ready.commit = commit_;
-    commit_told_ = commit_;
+    output_.commit_told = commit_;
   }
-  if (!(CurrentRole() == role_told_)) {
-    role_told_ = CurrentRole();
-    ready.role = role_told_;
+  if (!(CurrentRole() == output_.role_told)) {
+    output_.role_told = CurrentRole();
+    ready.role = output_.role_told;
   }
   return ready;
 }
 
 void Core::OnHardStateDurable(uint64_t seq, MonoTime now) {
-  while (!hard_states_in_flight_.empty() && hard_states_in_flight_.front().first <= seq) {
-    durable_version_ = std::max(durable_version_, hard_states_in_flight_.front().second);
-    hard_states_in_flight_.pop_front();
-  }
-  while (!held_.empty() && held_.front().hard_state_version <= durable_version_) {
-    messages_.push_back(std::move(held_.front().outgoing));
-    held_.pop_front();
-  }
-  if (role_ == Role::kCandidate) CountVotes(now);
+  hard_state_.OnDurable(seq, output_.messages);
+  if (role() == Role::kCandidate) CountVotes(now);
 }
 
 void Core::OnWritten(uint64_t seq, MonoTime now) {
@@ -175,10 +163,10 @@ void Core::SetStanding(Standing standing, MonoTime now) {
   options_.standing = standing;
   if (standing == Standing::kNone) StepDown(now);
   if (!MayStand()) {
-    if (role_ == Role::kPreCandidate || role_ == Role::kCandidate) role_ = Role::kFollower;
-    if (!is_leader()) election_at_.reset();
-  } else if (role_ == Role::kFollower && !election_at_ &&
-             (leader_ == kNoNode || StateOf(leader_) != NodeState::kUp)) {
+    if (is_campaigning()) role_.emplace<Follower>();
+    if (!is_leader()) timer_.election_at.reset();
+  } else if (role() == Role::kFollower && !timer_.election_at &&
+             (leader() == kNoNode || StateOf(leader()) != NodeState::kUp)) {
     ArmElection(options_.timing.election, options_.timing.election_jitter, now);
   }
 }
@@ -188,33 +176,42 @@ void Core::TrimTail(size_t bytes_max) { log_.TrimTail(bytes_max, commit_); }
 void Core::DropPrefix(LogIndex first_index) { log_.DropPrefix(std::min(first_index, commit_ + 1)); }
 
 NodeState Core::StateOf(NodeId node) const {
-  auto found = nodes_.find(node);
-  return found == nodes_.end() ? NodeState::kUp : found->second;
+  auto found = nodes_.states.find(node);
+  return found == nodes_.states.end() ? NodeState::kUp : found->second;
+}
+
+const Progress* Core::FindPeer(NodeId node) const {
+  if (!is_leader()) return nullptr;
+  const auto found = leading().progress.find(node);
+  return found == leading().progress.end() ? nullptr : &found->second;
+}
+
+Progress* Core::FindPeer(NodeId node) {
+  return const_cast<Progress*>(std::as_const(*this).FindPeer(node));
 }
 
 // A voter that lost its configuration in a power loss could not vote, even as a last resort. Nor
 // could one that is still rebuilding a damaged log.
 bool Core::IsCaughtUp(NodeId node) const {
-  if (const auto found = progress_.find(node); found != progress_.end()) {
-    const std::optional<LogIndex> doubt_ends_at = found->second.doubt_ends_at;
-    if (!doubt_ends_at || MatchOf(node) < *doubt_ends_at) return false;
+  if (const Progress* peer = FindPeer(node)) {
+    if (!peer->doubt_ends_at || MatchOf(node) < *peer->doubt_ends_at) return false;
   }
   return DurableOn(node) >= configuration_index() && MatchOf(node) + kCaughtUpEntries >= commit_;
 }
 
 LogIndex Core::KnownCommit(NodeId node) const {
   if (node == self()) return commit_;
-  const auto found = progress_.find(node);
-  return found == progress_.end() ? LogIndex(0) : found->second.commit;
+  const Progress* peer = FindPeer(node);
+  return peer == nullptr ? LogIndex(0) : peer->commit;
 }
 
 LogIndex Core::MatchOf(NodeId node) const {
   const bool durable = options_.stage == Stage::kDurable;
   if (node == self() && Mutated(Mutation::kLeaderCountsEarly)) return last_index();
   if (node == self()) return durable ? log_.durable_index() : log_.written_index();
-  auto found = progress_.find(node);
-  if (found == progress_.end()) return LogIndex(0);
-  return durable ? found->second.durable : found->second.written;
+  const Progress* peer = FindPeer(node);
+  if (peer == nullptr) return LogIndex(0);
+  return durable ? peer->durable : peer->written;
 }
 
 // Whether this node and the voters that are at worst `worst` make a quorum. A witness that has been
@@ -222,7 +219,7 @@ LogIndex Core::MatchOf(NodeId node) const {
 bool Core::QuorumAmong(NodeState worst, const std::set<NodeId>& without) const {
   WitnessVotes witnesses;
   // After an unclean election there may be two leaders: who was told does not keep the older one.
-  if (!options_.unclean_election) witnesses.yes = told_;
+  if (is_leader() && !options_.unclean_election) witnesses.yes = leading().witnesses.told;
   return IsQuorum(configuration(), {self()}, std::move(witnesses),
                   [&](NodeId node) { return StateOf(node) <= worst && !without.contains(node); });
 }
@@ -242,36 +239,28 @@ void Core::Send(NodeId to, Message message) {
   const bool early = (Mutated(Mutation::kVoteReplyEarly) && std::get_if<VoteReply>(&message)) ||
                      (Mutated(Mutation::kVoteRequestEarly) && std::get_if<VoteRequest>(&message));
   if (!is_hard_state_durable() && !early && !ReportsGapOfHungNode(message)) {
-    if (held_.size() == kHeldMessagesMax) held_.pop_front();
-    held_.push_back({hard_state_version_, {to, std::move(message)}});
+    hard_state_.Hold({to, std::move(message)});
   } else {
-    messages_.push_back({to, std::move(message)});
+    output_.messages.push_back({to, std::move(message)});
   }
 }
 
 void Core::SetHardState(HardState state) {
-  if (state == hard_state_) return;
-  // The term never decreases, and a replica votes once per term.
-  GARAM_CHECK(state.term > term() || (state.term == term() && voted_for() == kNoNode),
-              "term {} with a vote for {} would become term {} with a vote for {}", term().value(),
-              voted_for().value(), state.term.value(), state.voted_for.value());
-  hard_state_ = state;
-  if (Mutated(Mutation::kVoteNotStored)) return;
-  ++hard_state_version_;
-  hard_state_pending_ = true;
+  if (state == hard_state_.current()) return;
+  if (state.term > term()) this_term_ = {};
+  hard_state_.Set(state);
 }
 
 void Core::MoveCommit(LogIndex to, MonoTime now) {
   if (to <= commit_) return;
   GARAM_CHECK(to <= last_index(), "commit index {}, last index {}", to.value(),
               last_index().value());
-  while (!uncommitted_.empty() && uncommitted_.front().first <= to) {
-    uncommitted_bytes_ -= uncommitted_.front().second;
-    uncommitted_.pop_front();
-  }
   commit_ = to;
-  if (is_leader()) was_up_to_date_ = true;
-  commit_moved_at_ = now;
+  if (auto* leader = std::get_if<Leader>(&role_)) {
+    leader->uncommitted.OnCommit(to);
+    leader->commit_moved_at = now;
+    log_status_.was_up_to_date = true;
+  }
   while (configurations_.size() > 1 && configurations_[1].index <= commit_) {
     configurations_.erase(configurations_.begin());
   }
@@ -290,13 +279,6 @@ void Core::AppendToLog(LogEntry entry) {
     if (decoded.ok()) configurations_.push_back({entry.index, *std::move(decoded)});
   }
   log_.Append(std::move(entry));
-}
-
-// As leader: the entries at the end of the log have `bytes`, and wait for a quorum.
-void Core::CountUncommitted(size_t bytes) {
-  if (bytes == 0) return;
-  uncommitted_bytes_ += bytes;
-  uncommitted_.emplace_back(last_index(), bytes);
 }
 
 void Core::TruncateLog(LogIndex from) {

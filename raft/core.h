@@ -17,12 +17,12 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <map>
 #include <optional>
 #include <set>
 #include <tuple>
+#include <variant>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -31,10 +31,12 @@
 #include "common/ids.h"
 #include "common/random.h"
 #include "raft/configuration.h"
+#include "raft/hard_state_tracker.h"
 #include "raft/messages.h"
 #include "raft/progress.h"
 #include "raft/raft_log.h"
 #include "raft/ready.h"
+#include "raft/roles.h"
 #include "raft/types.h"
 
 namespace garam::raft {
@@ -67,7 +69,7 @@ class Core {
   void NodeDegraded(NodeId node, Degradation degradation, MonoTime now);
   // The process of `node`, which may be this one, runs since `at`. Who is never said to have
   // started has always been there.
-  void NodeStarted(NodeId node, MonoTime at) { started_[node] = at; }
+  void NodeStarted(NodeId node, MonoTime at) { nodes_.started_at[node] = at; }
   // The peer's stream broke, or its process is another one: what it acknowledged before counts no
   // longer, and a sleeping leader asks it again. A leader among them is forgotten only by NodeDown.
   void PeerReset(NodeId node, MonoTime now);
@@ -93,7 +95,7 @@ class Core {
   void SetStanding(Standing standing, MonoTime now);
   void SetStage(Stage stage, MonoTime now);
   // min.insync.replicas. It only decides whether a degraded leader is replaced.
-  void SetMinIsr(size_t min_isr) { min_isr_ = min_isr; }
+  void SetMinIsr(size_t min_isr) { options_.min_isr = min_isr; }
   void SetUncleanElection(bool unclean) { options_.unclean_election = unclean; }
   // An operator's request: the next election may be unclean. Ends as soon as a leader is known, and
   // after kUncleanRequestDuration. Ignored while a leader is known.
@@ -153,35 +155,46 @@ class Core {
   RaftGroupId group() const { return options_.group; }
   NodeId self() const { return options_.self; }
   Incarnation incarnation() const { return options_.incarnation; }
-  Role role() const { return role_; }
-  bool is_leader() const { return role_ == Role::kLeader; }
-  Term term() const { return hard_state_.term; }
-  NodeId voted_for() const { return hard_state_.voted_for; }  // In this term; kNoNode: for nobody.
-  NodeId leader() const { return leader_; }                   // kNoNode: unknown.
-  bool has_live_leader() const { return leader_ != kNoNode && StateOf(leader_) == NodeState::kUp; }
+  Role role() const {
+    const auto* candidate = std::get_if<Candidate>(&role_);
+    if (candidate != nullptr) return candidate->pre ? Role::kPreCandidate : Role::kCandidate;
+    return is_leader() ? Role::kLeader : Role::kFollower;
+  }
+  bool is_leader() const { return std::holds_alternative<Leader>(role_); }
+  Term term() const { return hard_state_.current().term; }
+  // In this term; kNoNode: for nobody.
+  NodeId voted_for() const { return hard_state_.current().voted_for; }
+  // kNoNode: unknown.
+  NodeId leader() const {
+    if (const auto* follower = std::get_if<Follower>(&role_)) return follower->leader;
+    return is_leader() ? self() : kNoNode;
+  }
+  bool has_live_leader() const {
+    return leader() != kNoNode && StateOf(leader()) == NodeState::kUp;
+  }
   Term last_term() const { return log_.last_term(); }
   // Whether the voters and witnesses that are not in `missing` could elect a leader.
   bool HasQuorumWithout(const std::set<NodeId>& missing) const;
   bool HasQuorumIn(const std::set<NodeId>& nodes) const;
   // Whether this process knew all committed entries when it last led or heard from a leader.
-  bool was_up_to_date() const { return was_up_to_date_; }
+  bool was_up_to_date() const { return log_status_.was_up_to_date; }
   // Whether this leader keeps its quorum if the nodes `lost` count as down.
   bool CanLeadWithout(const std::set<NodeId>& lost) const {
     return QuorumAmong(NodeState::kUp, lost);
   }
   // Leads, and knows the commit index: what it says of the group is true (pitfall 17).
-  bool confirmed() const { return is_leader() && commit_ >= term_start_; }
+  bool confirmed() const { return is_leader() && commit_ >= leading().term_start; }
   // False for a leader that has omitted its no-op, until it appends an entry.
   bool has_entry_of_term() const { return last_term() == term(); }
   // Whether it is or was the leader of its current term. After a restart only its log can tell.
   bool has_led_term() const {
-    return voted_for() == self() && (led_term_ == term() || has_entry_of_term());
+    return voted_for() == self() && (this_term_.has_led || has_entry_of_term());
   }
   // Whether the log may have lost its end. Ends by catching up, or by being elected by all.
   bool in_doubt() const { return options_.in_doubt; }
   // Whether the log was damaged, and has not been copied again in full.
   bool damaged() const { return options_.damaged && options_.in_doubt; }
-  bool transferring() const { return transferee_ != kNoNode; }
+  bool transferring() const { return is_leader() && leading().transfer.has_value(); }
   Stage stage() const { return options_.stage; }
   LogIndex commit_index() const { return commit_; }
   LogIndex first_index() const { return log_.first_index(); }
@@ -191,22 +204,24 @@ class Core {
   // Terms by index; the offsets in these rows are not kept up and are 0 for what was appended here.
   const TermRows& terms() const { return log_.terms(); }
   const LogTail& tail() const { return log_.tail(); }
-  size_t uncommitted_bytes() const { return uncommitted_bytes_; }
+  size_t uncommitted_bytes() const { return is_leader() ? leading().uncommitted.total() : 0; }
   // As this or the last leader has said; 0: not yet since the start.
   LogIndex compact_before() const { return compact_before_; }
   // The latest in the log, committed or not.
   const Configuration& configuration() const { return configurations_.back().configuration; }
   LogIndex configuration_index() const { return configurations_.back().index; }
   // Of a leader: its peers, ascending; itself is not among them. Empty otherwise.
-  const std::map<NodeId, Progress>& progress() const { return progress_; }
+  const std::map<NodeId, Progress>& progress() const {
+    return is_leader() ? leading().progress : kNoPeers;
+  }
   // The match of `node` at the stage that counts; of itself too. 0 when unknown.
   LogIndex MatchOf(NodeId node) const;
   NodeState StateOf(NodeId node) const;
   Degradation DegradationOf(NodeId node) const;
-  bool IsDegraded(NodeId node) const { return degraded_.contains(node); }
+  bool IsDegraded(NodeId node) const { return nodes_.degraded.contains(node); }
   bool IsHung(NodeId node) const { return DegradationOf(node) == Degradation::kHungDisk; }
-  bool is_hard_state_durable() const { return durable_version_ >= hard_state_version_; }
-  bool has_degraded_nodes() const { return !degraded_.empty(); }
+  bool is_hard_state_durable() const { return hard_state_.is_durable(); }
+  bool has_degraded_nodes() const { return !nodes_.degraded.empty(); }
   // Of a leader: whether `node` may become a voter. It must know of its place as well: whoever has
   // no configuration cannot vote.
   bool IsCaughtUp(NodeId node) const;
@@ -214,20 +229,66 @@ class Core {
   // committed yet: such a one may lack what is committed, and is not elected then.
   bool InReplicationSet(NodeId node) const;
   // A witness refused its vote: a voter that is down has records that this one lacks.
-  bool lacks_records() const { return lacks_records_; }
+  bool lacks_records() const { return log_status_.lacks_records; }
   // Of a leader: it was elected only because elections may be unclean, and others may have had
   // more.
-  bool elected_uncleanly() const { return elected_uncleanly_; }
+  bool elected_uncleanly() const { return is_leader() && leading().elected_uncleanly; }
   // What is committed here is not in the leader's log: an unclean election has gone over it. This
   // replica has to begin anew.
-  bool diverged() const { return diverged_; }
+  bool diverged() const { return log_status_.diverged; }
   // As leader: the commit index that the node said last it knows; 0 when it has said nothing.
   LogIndex KnownCommit(NodeId node) const;
 
  private:
-  struct Held {
-    uint64_t hard_state_version;
-    Outgoing outgoing;
+  // What this replica has been told about nodes. The owner reports changes in any role.
+  struct Nodes {
+    std::map<NodeId, NodeState> states;      // Only those not kUp.
+    std::map<NodeId, Degradation> degraded;  // Only those not kNone.
+    std::map<NodeId, MonoTime> started_at;
+    std::set<NodeId> cannot_append;
+  };
+  // What lasts for one term, in which a follower may lose a pre-vote and follow its leader again.
+  struct TermState {
+    LogIndex verified;  // Up to here this log agrees with the leader's.
+    uint32_t session = 0;
+    LogIndex replied_written;
+    LogIndex replied_durable;
+    std::optional<LogIndex> doubt_until;  // Where the leader's log ended when it found us.
+    bool has_yielded = false;             // See YieldTo.
+    bool has_led = false;
+  };
+  // The timer keeps running when a candidate loses and becomes a follower.
+  struct Timer {
+    std::optional<MonoTime> election_at;
+    bool staggered = false;  // How election_at was armed, to arm it again after a pause.
+    // The last deadline, which may be a leader's quorum_lost_at, passed in this process's own
+    // pause. Such a deadline is extended, but not twice in a row.
+    bool pause_credited = false;
+    int late_rounds = 0;  // Each one doubles the election timeouts; see TickElection.
+  };
+  // How this log compares with the others, as last learned in any role.
+  struct LogStatus {
+    // The last term whose leader was seen with the same log as this one, all of it committed.
+    Term settled_term;
+    bool was_up_to_date = false;
+    bool lacks_records = false;
+    bool diverged = false;
+  };
+  // The numbers of AskStillLeader, which keep rising from one leadership to the next.
+  struct Rounds {
+    uint64_t asked = 0;
+    uint64_t confirmed = 0;
+    uint64_t heard = 0;  // Of the latest append that this replica has received.
+  };
+  // What the next Ready carries besides writes, and what earlier ones have reported.
+  struct Output {
+    uint64_t last_seq = 0;
+    std::vector<Outgoing> messages;
+    std::vector<ReadRequest> reads;
+    std::optional<NodeId> copy_from;
+    uint64_t round_told = 0;
+    LogIndex commit_told;
+    RoleChange role_told;
   };
   struct RefusedPreVote {
     NodeId from;
@@ -235,14 +296,24 @@ class Core {
     MonoTime at;
   };
 
+  // The state of the current role; these abort in another one. BecomeFollower, StartElection and
+  // BecomeLeader destroy it, also by way of StepDown, MoveCommit, MaybeCommit and CountVotes.
+  Leader& leading() { return GetRole<Leader>(role_); }
+  const Leader& leading() const { return GetRole<Leader>(role_); }
+  Candidate& candidacy() { return GetRole<Candidate>(role_); }
+  const Candidate& candidacy() const { return GetRole<Candidate>(role_); }
+  bool is_campaigning() const { return std::holds_alternative<Candidate>(role_); }
+  // Null unless this replica leads and `node` is another member.
+  Progress* FindPeer(NodeId node);
+  const Progress* FindPeer(NodeId node) const;
+
   // core.cc
   void Send(NodeId to, Message message);
   void SetHardState(HardState state);
   bool PrecedesRecovery(Term sender) const;
-  RoleChange CurrentRole() const { return {role_, term(), leader_}; }
+  RoleChange CurrentRole() const { return {role(), term(), leader()}; }
   void MoveCommit(LogIndex to, MonoTime now);
   void AppendToLog(LogEntry entry);
-  void CountUncommitted(size_t bytes);
   void TruncateLog(LogIndex from);
   void RebuildProgress(MonoTime now);
   void AfterLogMoved(MonoTime now);
@@ -320,11 +391,6 @@ class Core {
   std::optional<MonoTime> LeaderDeadline() const;
 
   // replication_set.cc
-  struct Ballot {                 // Of the votes and pre-votes of witnesses.
-    std::set<NodeId> asked_with;  // The votes that theirs would add to; empty: not asked yet.
-    bool unclean = false;         // As they were asked.
-    WitnessVotes votes;
-  };
   void AskWitnesses();
   void StepWitnessVoteReply(NodeId from, const WitnessVoteReply& reply, MonoTime now);
   VoteResult CountWithWitnesses() const;
@@ -340,7 +406,6 @@ class Core {
   void StepWitnessUpdateReply(NodeId from, const WitnessUpdateReply& reply, MonoTime now);
   LogIndex DurableOn(NodeId node) const;
   std::set<NodeId> WitnessNodes() const;
-  void ForgetTold();
 
   // following.cc
   void StepAppend(NodeId from, Append message, MonoTime now);
@@ -356,86 +421,32 @@ class Core {
   void HeardLeader(MonoTime now);
   void WatchLeader(MonoTime now);
 
+  static const std::map<NodeId, Progress> kNoPeers;
+
   CoreOptions options_;
   Random& random_;
+  Pace pace_;
 
-  HardState hard_state_;
-  uint64_t hard_state_version_ = 0;  // Raised at each change.
-  uint64_t durable_version_ = 0;
+  HardStateTracker hard_state_;
   RaftLog log_;
   LogIndex commit_;
   LogIndex compact_before_;
   std::vector<InitialState::ConfigurationAt> configurations_;  // Never empty; ascending.
 
-  Role role_ = Role::kFollower;
-  NodeId leader_ = kNoNode;
-  std::map<NodeId, NodeState> nodes_;  // Only those not kUp.
-  std::map<NodeId, MonoTime> started_;
-  std::map<NodeId, Degradation> degraded_;  // Only those not kNone.
-  size_t min_isr_ = 1;
+  RoleState role_;
+  TermState this_term_;  // Reset when the term rises.
 
-  // Elections.
-  std::optional<MonoTime> election_at_;
-  bool election_staggered_ = false;  // How election_at_ was armed, to arm it again after a pause.
-  bool pause_credited_ = false;      // The last deadline passed in our own pause: once in a row.
-  uint64_t candidate_version_ = 0;   // Our own vote counts when this version is durable.
-  std::optional<Term> yielded_in_;   // See YieldTo.
-  int late_rounds_ = 0;              // Each one doubles the election timeouts; see TickElection.
+  // These outlast roles and terms.
+  Nodes nodes_;
+  Timer timer_;
+  LogStatus log_status_;
+  Rounds rounds_;
+  uint32_t last_session_ = 0;  // A member that leaves and comes back must not hear an old number.
   // The last one that was refused only because the leader seemed to be up.
   std::optional<RefusedPreVote> refused_prevote_;
-  // The last term whose leader was seen with the same log as this one, all of it committed.
-  Term settled_term_;
-  std::set<NodeId> votes_;
-  std::set<NodeId> refusals_;
-  std::set<NodeId> doubtful_;  // Pre-vote: would vote for us, were they sure of their logs.
-  bool last_resort_ = false;   // The vote under way wants everybody.
-  Ballot ballot_;
-  bool lacks_records_ = false;
-  bool elected_uncleanly_ = false;
-  Term repeated_in_;                       // The term of the last RepeatUncleanElection.
   std::optional<MonoTime> unclean_until_;  // See RequestUncleanElection.
 
-  // Leading.
-  std::map<NodeId, Progress> progress_;
-  Pace pace_;
-  Term led_term_;
-  uint32_t last_session_ = 0;  // A member that leaves and comes back must not hear an old number.
-  LogIndex term_start_;        // Of our no-op; without one, the end of the inherited log.
-  uint64_t last_round_ = 0;    // Of questions whether we still lead.
-  uint64_t confirmed_round_ = 0;
-  size_t uncommitted_bytes_ = 0;
-  std::deque<std::pair<LogIndex, size_t>> uncommitted_;  // Each proposal's last index and bytes.
-  MonoTime commit_moved_at_{};
-  std::optional<MonoTime> quorum_lost_at_;  // When we step down unless a quorum is back.
-  std::set<NodeId> cannot_append_;
-  std::set<NodeId> told_;                  // The witnesses that know the latest configuration.
-  std::optional<MonoTime> tell_again_at_;  // Set while one is being told.
-  NodeId transferee_ = kNoNode;
-  bool timeout_now_sent_ = false;
-  std::optional<MonoTime> transfer_until_;
-  std::optional<MonoTime> resign_at_;  // When a degraded leader next looks for a successor.
-
-  // Following.
-  LogIndex verified_;  // Up to here our log agrees with the leader of this term.
-  uint32_t session_ = 0;
-  LogIndex replied_written_;
-  LogIndex replied_durable_;
-  std::optional<LogIndex> doubt_until_;  // Where the leader's log ended when it found us.
-  uint64_t heard_round_ = 0;             // Of the append that is being answered.
-  bool diverged_ = false;
-  bool was_up_to_date_ = false;
-
-  // What the next Ready carries.
-  uint64_t last_seq_ = 0;
-  bool hard_state_pending_ = false;
-  std::deque<std::pair<uint64_t, uint64_t>> hard_states_in_flight_;  // (seq, version)
-  std::deque<Held> held_;
-  std::vector<Outgoing> messages_;
-  std::vector<ReadRequest> reads_;
-  std::optional<NodeId> copy_from_;
-  uint64_t round_told_ = 0;
-  LogIndex commit_told_;
-  RoleChange role_told_;
+  Output output_;
 };
 
 }  // namespace garam::raft

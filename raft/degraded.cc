@@ -17,19 +17,19 @@ constexpr int kTimeoutsPerResignation = 5;
 
 void Core::NodeDegraded(NodeId node, Degradation degradation, MonoTime now) {
   if (degradation == Degradation::kNone) {
-    degraded_.erase(node);
+    nodes_.degraded.erase(node);
   } else {
-    degraded_[node] = degradation;
+    nodes_.degraded[node] = degradation;
   }
   if (is_leader()) {
     ScheduleResignation(now);
     FitReplicationSet(now);
-    const auto found = progress_.find(node);
-    if (found != progress_.end() && found->second.state == PeerState::kProbe && SkipsProbes(node)) {
-      EnterProbe(node, found->second, Probe::kEmpty);
-      MaybeSend(node, found->second, now);
+    Progress* peer = FindPeer(node);
+    if (peer != nullptr && peer->state == PeerState::kProbe && SkipsProbes(node)) {
+      EnterProbe(node, *peer, Probe::kEmpty);
+      MaybeSend(node, *peer, now);
     }
-  } else if (role_ == Role::kFollower && leader_ == node && has_live_leader()) {
+  } else if (role() == Role::kFollower && leader() == node && has_live_leader()) {
     WatchLeader(now);
   }
 }
@@ -46,14 +46,15 @@ bool Core::ReportsGapOfHungNode(const Message& message) const {
 }
 
 Degradation Core::DegradationOf(NodeId node) const {
-  const auto found = degraded_.find(node);
-  return found == degraded_.end() ? Degradation::kNone : found->second;
+  const auto found = nodes_.degraded.find(node);
+  return found == nodes_.degraded.end() ? Degradation::kNone : found->second;
 }
 
 void Core::ScheduleResignation(MonoTime at) {
-  resign_at_.reset();
-  if (IsDegraded(self()) && !progress_.empty() && !Mutated(Mutation::kDegradedLeaderStays))
-    resign_at_ = at;
+  Leader& leader = leading();
+  leader.resign_at.reset();
+  if (IsDegraded(self()) && !leader.progress.empty() && !Mutated(Mutation::kDegradedLeaderStays))
+    leader.resign_at = at;
 }
 
 // A transfer writes nothing on the leader, and the successor needs no vote from it.
@@ -71,7 +72,7 @@ NodeId Core::HealthySuccessor(MonoTime now) const {
   if (IsOfDisk(DegradationOf(self()))) missing.insert(self());
   if (!HasQuorumWithout(missing) || WritesNeedHungVoter()) return kNoNode;
   NodeId best = kNoNode;
-  for (const auto& [node, peer] : progress_) {
+  for (const auto& [node, peer] : leading().progress) {
     if (IsDegraded(node) || StateOf(node) != NodeState::kUp) continue;
     if (!configuration().MayStand(node, peer.member) || !InReplicationSet(node)) continue;
     if (peer.state != PeerState::kReplicate || MatchOf(node) < commit_) continue;
@@ -83,8 +84,8 @@ NodeId Core::HealthySuccessor(MonoTime now) const {
 // A node whose disk hangs cannot store a vote.
 std::set<NodeId> Core::NodesUnableToVote() const {
   std::set<NodeId> missing;
-  for (const auto& [node, state] : nodes_) missing.insert(node);
-  for (const auto& [node, degradation] : degraded_) {
+  for (const auto& [node, state] : nodes_.states) missing.insert(node);
+  for (const auto& [node, degradation] : nodes_.degraded) {
     if (degradation == Degradation::kHungDisk) missing.insert(node);
   }
   return missing;
@@ -101,7 +102,7 @@ bool Core::WritesNeedHungVoter() const {
     ++up;
     if (IsHung(voter.node)) ++hung;
   }
-  const size_t needed = std::min(min_isr_, configuration().voters.size());
+  const size_t needed = std::min(options_.min_isr, configuration().voters.size());
   return up >= needed && up - hung < needed;
 }
 

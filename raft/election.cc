@@ -54,7 +54,7 @@ bool Core::MayVote() const {
 bool Core::MayHelpOut() const { return !options_.damaged || UncleanIsAllowed(); }
 
 void Core::RequestUncleanElection(MonoTime now) {
-  if (leader_ == kNoNode) unclean_until_ = now + kUncleanRequestDuration;
+  if (leader() == kNoNode) unclean_until_ = now + kUncleanRequestDuration;
 }
 
 void Core::ExpireUncleanRequest(MonoTime now) {
@@ -63,7 +63,7 @@ void Core::ExpireUncleanRequest(MonoTime now) {
 
 bool Core::LeaderSticks(NodeId candidate) const {
   if (is_leader()) return QuorumAmong(NodeState::kUp);
-  return has_live_leader() && leader_ != candidate && (!IsHung(leader_) || WritesNeedHungVoter());
+  return has_live_leader() && leader() != candidate && (!IsHung(leader()) || WritesNeedHungVoter());
 }
 
 bool Core::LogIsUpToDate(const VoteRequest& request) const {
@@ -83,7 +83,8 @@ void Core::StepPreVoteRequest(NodeId from, const VoteRequest& request, MonoTime 
   if (request.term <= term() || !MayVote()) return RefuseVote(from, request, now);
   if (!LogIsUpToDate(request)) {
     // The candidate that ranks before this replica cannot win, so this one need not wait for it.
-    if (role_ == Role::kFollower && election_at_ && election_staggered_) election_at_ = now;
+    if (role() == Role::kFollower && timer_.election_at && timer_.staggered)
+      timer_.election_at = now;
     return RefuseVote(from, request, now);
   }
   if (in_doubt()) return RefuseVote(from, request, now, /*in_doubt=*/MayHelpOut());
@@ -94,11 +95,11 @@ void Core::StepPreVoteRequest(NodeId from, const VoteRequest& request, MonoTime 
 // On busy brokers the pre-votes of two replicas can cross, and both would win them and split the
 // vote. The one that ranks later withdraws, but only once in a term: the other may never win.
 void Core::YieldTo(NodeId candidate, MonoTime now) {
-  const bool may_withdraw = role_ == Role::kFollower || role_ == Role::kPreCandidate;
-  if (!may_withdraw || !election_at_ || yielded_in_ == term()) return;
+  const bool may_withdraw = role() == Role::kFollower || role() == Role::kPreCandidate;
+  if (!may_withdraw || !timer_.election_at || this_term_.has_yielded) return;
   if (Turn(self(), now) < Turn(candidate, now)) return;
-  yielded_in_ = term();
-  role_ = Role::kFollower;
+  this_term_.has_yielded = true;
+  if (is_campaigning()) role_.emplace<Follower>();
   ArmElection(options_.timing.election, options_.timing.election_jitter, now);
 }
 
@@ -109,17 +110,16 @@ void Core::StepVoteRequest(NodeId from, const VoteRequest& request, MonoTime now
   }
   if (request.pre) return StepPreVoteRequest(from, request, now);
   if (request.term < term()) return RefuseVote(from, request, now);
-  const std::optional<MonoTime> own_turn = election_at_;
+  const std::optional<MonoTime> own_turn = timer_.election_at;
   if (request.term > term()) BecomeFollower(request.term, kNoNode, now);
-  const bool free_to_vote =
-      hard_state_.voted_for == kNoNode ||
-      (hard_state_.voted_for == from && hard_state_.voted_incarnation == request.incarnation);
+  const bool free_to_vote = voted_for() == kNoNode ||
+                            hard_state_.current() == HardState{term(), from, request.incarnation};
   const bool sure = !in_doubt() || (request.last_resort && MayHelpOut());
-  if (role_ != Role::kFollower || leader_ != kNoNode || !free_to_vote || !MayVote() || !sure ||
+  if (role() != Role::kFollower || leader() != kNoNode || !free_to_vote || !MayVote() || !sure ||
       !LogIsUpToDate(request)) {
     // Its term is new, but its log is not good enough: our own turn must not be put off for it.
-    if (role_ == Role::kFollower && own_turn && election_at_) {
-      election_at_ = std::min(*election_at_, *own_turn);
+    if (role() == Role::kFollower && own_turn && timer_.election_at) {
+      timer_.election_at = std::min(*timer_.election_at, *own_turn);
     }
     return RefuseVote(from, request, now);
   }
@@ -131,15 +131,16 @@ void Core::StepVoteRequest(NodeId from, const VoteRequest& request, MonoTime now
 void Core::StepVoteReply(NodeId from, const VoteReply& reply, MonoTime now) {
   const bool another = reply.from != Incarnation(0) && reply.from != configuration().LatestOf(from);
   if (another && !Mutated(Mutation::kBlankVotes)) return;
-  const Term asked = role_ == Role::kPreCandidate ? term() + 1 : term();
+  const Term asked = role() == Role::kPreCandidate ? term() + 1 : term();
   if (!reply.granted && reply.term > term()) return BecomeFollower(reply.term, kNoNode, now);
-  if (role_ != (reply.pre ? Role::kPreCandidate : Role::kCandidate)) return;
+  if (role() != (reply.pre ? Role::kPreCandidate : Role::kCandidate)) return;
+  Candidate& candidate = candidacy();
   if (reply.granted) {
-    if (reply.term == asked) votes_.insert(from);
-  } else if (reply.in_doubt && role_ == Role::kPreCandidate) {
-    doubtful_.insert(from);
+    if (reply.term == asked) candidate.votes.insert(from);
+  } else if (reply.in_doubt && candidate.pre) {
+    candidate.doubtful.insert(from);
   } else if (reply.pre || reply.term == asked) {
-    refusals_.insert(from);
+    candidate.refusals.insert(from);
   }
   CountVotes(now);
 }
@@ -147,33 +148,15 @@ void Core::StepVoteReply(NodeId from, const VoteReply& reply, MonoTime now) {
 void Core::StepTimeoutNow(NodeId from, const TimeoutNow& message, MonoTime now) {
   if (message.term < term()) return;
   if (message.term > term()) BecomeFollower(message.term, kNoNode, now);
-  if (role_ != Role::kFollower || (leader_ != kNoNode && leader_ != from) || !MayStand()) return;
+  if (role() != Role::kFollower || (leader() != kNoNode && leader() != from) || !MayStand()) return;
   if (!in_doubt()) StartElection(Round::kTransfer, now);
 }
 
 void Core::BecomeFollower(Term new_term, NodeId leader, MonoTime now) {
   if (is_leader() && Mutated(Mutation::kStepDownTruncates)) TruncateLog(commit_ + 1);
-  if (new_term > term()) {
-    SetHardState({new_term, kNoNode, Incarnation(0)});
-    verified_ = LogIndex(0);
-    session_ = 0;
-    replied_written_ = replied_durable_ = LogIndex(0);
-    doubt_until_.reset();
-  }
-  role_ = Role::kFollower;
-  leader_ = leader;
-  votes_.clear();
-  refusals_.clear();
-  doubtful_.clear();
-  ballot_ = {};
-  ForgetTold();
-  progress_.clear();
-  reads_.clear();
-  uncommitted_bytes_ = 0;
-  uncommitted_.clear();
-  transferee_ = kNoNode;
-  transfer_until_.reset();
-  quorum_lost_at_.reset();
+  if (new_term > term()) SetHardState({new_term, kNoNode, Incarnation(0)});
+  role_.emplace<Follower>().leader = leader;
+  output_.reads.clear();
   if (leader != kNoNode) {
     HeardLeader(now);
   } else {
@@ -184,38 +167,24 @@ void Core::BecomeFollower(Term new_term, NodeId leader, MonoTime now) {
 void Core::StartElection(Round round, MonoTime now) {
   const Timing& timing = options_.timing;
   const bool pre = round == Round::kPreVote;
-  leader_ = kNoNode;
-  votes_.clear();
-  refusals_.clear();
-  doubtful_.clear();
-  ballot_ = {};
-  last_resort_ = round == Round::kLastResort;
   if (!MayStand() || !QuorumAmong(NodeState::kSuspect) || term() == kLastTerm) {
-    role_ = Role::kFollower;
+    role_.emplace<Follower>();
     return ArmElection(timing.election, timing.election_jitter, now);
   }
+  Candidate& candidate = role_.emplace<Candidate>();
+  candidate.pre = pre;
+  candidate.last_resort = round == Round::kLastResort;
   if (pre) {
-    role_ = Role::kPreCandidate;
-    if (!in_doubt()) votes_.insert(self());
-    if (in_doubt() && !options_.damaged) doubtful_.insert(self());
+    if (!in_doubt()) candidate.votes.insert(self());
+    if (in_doubt() && !options_.damaged) candidate.doubtful.insert(self());
     ArmElection(timing.prevote_retry, timing.prevote_retry_jitter, now);
   } else {
-    role_ = Role::kCandidate;
     SetHardState({term() + 1, self(), options_.incarnation});
-    candidate_version_ = hard_state_version_;
-    verified_ = LogIndex(0);
-    session_ = 0;
-    replied_written_ = replied_durable_ = LogIndex(0);
-    doubt_until_.reset();
     ArmElection(timing.election, timing.election_jitter, now);
   }
-  const VoteRequest request{pre ? term() + 1 : term(),
-                            pre,
-                            round == Round::kTransfer,
-                            options_.incarnation,
-                            last_index(),
-                            log_.last_term(),
-                            last_resort_};
+  const VoteRequest request{pre ? term() + 1 : term(), pre,          round == Round::kTransfer,
+                            options_.incarnation,      last_index(), log_.last_term(),
+                            candidate.last_resort};
   for (NodeId voter : configuration().VoterNodes()) {
     if (voter != self() && StateOf(voter) != NodeState::kDown) Send(voter, request);
   }
@@ -223,26 +192,27 @@ void Core::StartElection(Round round, MonoTime now) {
 }
 
 void Core::CountVotes(MonoTime now) {
-  const bool own_vote_stands =
-      durable_version_ >= candidate_version_ || Mutated(Mutation::kVoteRequestEarly);
-  const bool sure = !in_doubt() || last_resort_;
-  if (role_ == Role::kCandidate && own_vote_stands && sure) votes_.insert(self());
+  Candidate& candidate = candidacy();
+  const bool own_vote_stands = is_hard_state_durable() || Mutated(Mutation::kVoteRequestEarly);
+  const bool sure = !in_doubt() || candidate.last_resort;
+  if (!candidate.pre && own_vote_stands && sure) candidate.votes.insert(self());
   AskWitnesses();
   switch (Tally()) {
     case VoteResult::kPending:
       if (LastResortIsOpen()) StartElection(Round::kLastResort, now);
       return;
     case VoteResult::kWon:
-      if (role_ == Role::kPreCandidate) {
+      if (candidate.pre) {
         StartElection(Round::kVote, now);
-      } else if (term() != repeated_in_ && (IsUnclean() || (last_resort_ && UncleanIsAllowed()))) {
+      } else if (!candidate.is_repeat &&
+                 (IsUnclean() || (candidate.last_resort && UncleanIsAllowed()))) {
         RepeatUncleanElection(now);
       } else {
         BecomeLeader(now);
       }
       return;
     case VoteResult::kLost:
-      role_ = Role::kFollower;  // Until the timer that is armed asks again.
+      role_.emplace<Follower>();  // Until the timer that is armed asks again.
       return;
   }
 }
@@ -257,26 +227,29 @@ void Core::RepeatUncleanElection(MonoTime now) {
   if (raised > term().value()) {
     SetHardState({Term(static_cast<Term::rep>(raised)), kNoNode, Incarnation(0)});
   }
-  StartElection(last_resort_ ? Round::kLastResort : Round::kVote, now);
-  repeated_in_ = term();  // No vote counts before the hard state is stored.
+  StartElection(candidacy().last_resort ? Round::kLastResort : Round::kVote, now);
+  // No vote counts before the hard state is stored.
+  if (is_campaigning()) candidacy().is_repeat = true;
 }
 
 // A vote of last resort counts those in doubt as well, so it wants everybody that can be asked:
 // whoever is left out may be the one that had more.
 VoteResult Core::Tally() const {
+  const Candidate& candidate = candidacy();
   const VoteResult result = configuration().has_witness()
                                 ? CountWithWitnesses()
-                                : configuration().Count(votes_, refusals_);
-  if (!last_resort_ || result != VoteResult::kWon) return result;
-  if (!refusals_.empty()) return VoteResult::kLost;
-  return EverybodyIn(votes_) ? VoteResult::kWon : VoteResult::kPending;
+                                : configuration().Count(candidate.votes, candidate.refusals);
+  if (!candidate.last_resort || result != VoteResult::kWon) return result;
+  if (!candidate.refusals.empty()) return VoteResult::kLost;
+  return EverybodyIn(candidate.votes) ? VoteResult::kWon : VoteResult::kPending;
 }
 
 // Everybody has answered our pre-vote, nobody has a better log, and too few are sure of theirs.
 bool Core::LastResortIsOpen() const {
-  if (role_ != Role::kPreCandidate || doubtful_.empty()) return false;
-  std::set<NodeId> answered = doubtful_;
-  answered.insert(votes_.begin(), votes_.end());
+  const Candidate& candidate = candidacy();
+  if (!candidate.pre || candidate.doubtful.empty()) return false;
+  std::set<NodeId> answered = candidate.doubtful;
+  answered.insert(candidate.votes.begin(), candidate.votes.end());
   return EverybodyIn(answered) && configuration().Count(answered, {}) == VoteResult::kWon;
 }
 
@@ -297,34 +270,32 @@ bool Core::KnowsLogCommitted() const {
   if (members.has_witness() || configuration_index() > commit_) return false;
   // The log of an only replica must not stay empty: its entries show that the disk was not
   // replaced.
-  if (progress_.empty()) return last_index() > LogIndex(0) && durable_index() == last_index();
-  return commit_ == last_index() && (last_index() == LogIndex(0) || settled_term_ + 1 == term());
+  if (leading().progress.empty())
+    return last_index() > LogIndex(0) && durable_index() == last_index();
+  return commit_ == last_index() &&
+         (last_index() == LogIndex(0) || log_status_.settled_term + 1 == term());
 }
 
 void Core::BecomeLeader(MonoTime now) {
-  GARAM_CHECK(role_ == Role::kCandidate && voted_for() == self(), "term {}", term().value());
-  role_ = Role::kLeader;
-  leader_ = self();
-  led_term_ = term();
-  late_rounds_ = 0;
+  GARAM_CHECK(role() == Role::kCandidate && voted_for() == self(), "term {}", term().value());
+  const bool uncleanly = IsUnclean() || RecoveredBetween(last_term(), term());
+  const bool is_clean = !uncleanly && !candidacy().last_resort;
+  Leader& leader = role_.emplace<Leader>();
+  leader.elected_uncleanly = uncleanly;
+  leader.uncommitted.Add(last_index(), tail().BytesFrom(std::max(commit_ + 1, tail().first())));
+  leader.commit_moved_at = now;
+  this_term_.has_led = true;
+  timer_ = {};
   options_.in_doubt = false;  // Elected by all: what is lost is lost, this log is the group's.
-  election_at_.reset();
-  pause_credited_ = false;
-  CountUncommitted(tail().BytesFrom(std::max(commit_ + 1, tail().first())));
-  progress_.clear();
-  commit_moved_at_ = now;
   RebuildProgress(now);
-  const bool recovers = RecoveredBetween(last_term(), term());
-  const bool is_clean = !recovers && !last_resort_ && !IsUnclean();
   if (options_.may_omit_noop && is_clean && KnowsLogCommitted()) {
     MoveCommit(last_index(), now);
   } else if (!Mutated(Mutation::kNoNoop)) {
     AppendNoop();  // Only an entry of our own term can commit what came before it (pitfall 1).
   }
-  term_start_ = Mutated(Mutation::kNoNoop) ? commit_ : last_index();
-  elected_uncleanly_ = IsUnclean() || recovers;
+  leading().term_start = Mutated(Mutation::kNoNoop) ? commit_ : last_index();
   unclean_until_.reset();
-  lacks_records_ = false;
+  log_status_.lacks_records = false;
   FitReplicationSet(now);
   CheckQuorum(now);
   SendToAll(now);
@@ -342,7 +313,7 @@ void Core::SeizeLeadership(Term new_term, std::vector<LogEntry> entries, MonoTim
     AppendToLog(std::move(entry));
   }
   GARAM_CHECK(configuration().VoterNodes() == std::vector<NodeId>{self()});
-  role_ = Role::kCandidate;
+  role_.emplace<Candidate>();
   BecomeLeader(now);
 }
 
@@ -360,9 +331,7 @@ absl::Status Core::Transfer(NodeId target, MonoTime now) {
   if (!member || !configuration().MayStand(target, member->incarnation)) {
     return MakeError(Errc::kInvalidRequest, "no voter can take over the leadership");
   }
-  transferee_ = target;
-  timeout_now_sent_ = false;
-  transfer_until_ = now + options_.timing.election;
+  leading().transfer = Leader::Transfer{target, now + options_.timing.election};
   MaybeFinishTransfer();
   return absl::OkStatus();
 }
@@ -379,7 +348,7 @@ void Core::StepDown(MonoTime now) {
 NodeId Core::BestSuccessor(MonoTime now) const {
   NodeId best = kNoNode;
   std::tuple<int64_t, TurnOrder> best_is;
-  for (const auto& [node, peer] : progress_) {
+  for (const auto& [node, peer] : leading().progress) {
     const std::optional<Member> member = configuration().Find(node);
     if (!member || !configuration().MayStand(node, member->incarnation)) continue;
     if (StateOf(node) != NodeState::kUp || IsHung(node)) continue;
@@ -394,51 +363,51 @@ NodeId Core::BestSuccessor(MonoTime now) const {
 }
 
 void Core::NodeUp(NodeId node, MonoTime now) {
-  nodes_.erase(node);
-  late_rounds_ = 0;
+  nodes_.states.erase(node);
+  timer_.late_rounds = 0;
   if (is_leader()) {
     FitReplicationSet(now);
     CheckQuorum(now);
     Nudge(node, now);
-    tell_again_at_.reset();  // It may be a witness, and not have heard.
+    leading().witnesses.tell_again_at.reset();  // It may be a witness, and not have heard.
     TellWitnesses(now);
-  } else if (role_ == Role::kFollower && leader_ == node) {
+  } else if (role() == Role::kFollower && leader() == node) {
     WatchLeader(now);
-    pause_credited_ = false;
+    timer_.pause_credited = false;
   }
 }
 
 void Core::NodeSuspect(NodeId node, MonoTime now) {
-  nodes_[node] = NodeState::kSuspect;
+  nodes_.states[node] = NodeState::kSuspect;
   if (is_leader()) {
     FitReplicationSet(now);
     CheckQuorum(now);
-  } else if (role_ == Role::kFollower && leader_ == node) {
+  } else if (role() == Role::kFollower && leader() == node) {
     ArmElection(options_.timing.election, options_.timing.election_jitter, now);
   }
 }
 
 void Core::NodeDown(NodeId node, MonoTime now) {
-  nodes_[node] = NodeState::kDown;
+  nodes_.states[node] = NodeState::kDown;
   if (is_leader()) {
     FitReplicationSet(now);
     CheckQuorum(now);
-  } else if (leader_ == node) {
+  } else if (leader() == node) {
     ForgetLeader(now);
-  } else if (role_ == Role::kFollower && leader_ == kNoNode && configuration().IsVoter(node)) {
+  } else if (role() == Role::kFollower && leader() == kNoNode && configuration().IsVoter(node)) {
     ForgetLeader(now);  // It may have led before we knew of it.
   }
 }
 
 void Core::LeaderLost(NodeId node, Term lost_term, MonoTime now) {
-  if (!is_leader() && leader_ == node && term() <= lost_term) ForgetLeader(now);
+  if (!is_leader() && leader() == node && term() <= lost_term) ForgetLeader(now);
 }
 
 void Core::ForgetLeader(MonoTime now) {
-  leader_ = kNoNode;
-  const std::optional<MonoTime> before = election_at_;
+  if (auto* follower = std::get_if<Follower>(&role_)) follower->leader = kNoNode;
+  const std::optional<MonoTime> before = timer_.election_at;
   ArmStaggered(now);
-  if (before && election_at_) election_at_ = std::min(*before, *election_at_);
+  if (before && timer_.election_at) timer_.election_at = std::min(*before, *timer_.election_at);
   // The candidate has learned of the loss a moment before this replica, and is still counting.
   const std::optional<RefusedPreVote> refused = std::exchange(refused_prevote_, std::nullopt);
   if (refused && now - refused->at < options_.timing.stagger) {
@@ -447,23 +416,24 @@ void Core::ForgetLeader(MonoTime now) {
 }
 
 void Core::ArmElection(Duration base, Duration jitter, MonoTime now) {
-  election_at_.reset();
+  timer_.election_at.reset();
   if (!MayStand()) return;
-  election_staggered_ = false;
-  election_at_ = now + CandidacyDelay() + (base + RandomUpTo(jitter)) * (1 << late_rounds_);
+  timer_.staggered = false;
+  timer_.election_at =
+      now + CandidacyDelay() + (base + RandomUpTo(jitter)) * (1 << timer_.late_rounds);
 }
 
 void Core::ArmStaggered(MonoTime now) {
-  election_at_.reset();
+  timer_.election_at.reset();
   if (!MayStand()) return;
-  election_staggered_ = true;
-  election_at_ =
+  timer_.staggered = true;
+  timer_.election_at =
       now + Rank(now) * options_.timing.stagger + RandomUpTo(options_.timing.stagger_jitter);
 }
 
 Duration Core::AgeOf(NodeId node, MonoTime now) const {
-  const auto started = started_.find(node);
-  return started == started_.end() ? kGrownUp : std::min(now - started->second, kGrownUp);
+  const auto started = nodes_.started_at.find(node);
+  return started == nodes_.started_at.end() ? kGrownUp : std::min(now - started->second, kGrownUp);
 }
 
 // Whether another voter runs for more than twice as long. Clients whose connections a dead broker
@@ -500,38 +470,41 @@ Duration Core::RandomUpTo(Duration bound) {
 }
 
 bool Core::AwaitsVoterThatIsUp() const {
-  if (role_ != Role::kPreCandidate && role_ != Role::kCandidate) return false;
-  const auto awaits_witness = [this](NodeId witness) {
-    return StateOf(witness) == NodeState::kUp && !ballot_.votes.yes.contains(witness) &&
-           !ballot_.votes.no.contains(witness);
+  if (!is_campaigning()) return false;
+  const Candidate& candidate = candidacy();
+  const auto awaits_witness = [&](NodeId witness) {
+    return StateOf(witness) == NodeState::kUp && !candidate.witnesses.votes.yes.contains(witness) &&
+           !candidate.witnesses.votes.no.contains(witness);
   };
-  if (!ballot_.asked_with.empty() && std::ranges::any_of(WitnessNodes(), awaits_witness))
+  if (!candidate.witnesses.asked_with.empty() &&
+      std::ranges::any_of(WitnessNodes(), awaits_witness))
     return true;
-  return std::ranges::any_of(configuration().VoterNodes(), [this](NodeId voter) {
-    return voter != self() && StateOf(voter) == NodeState::kUp && !votes_.contains(voter) &&
-           !refusals_.contains(voter) && !doubtful_.contains(voter);
+  return std::ranges::any_of(configuration().VoterNodes(), [&](NodeId voter) {
+    return voter != self() && StateOf(voter) == NodeState::kUp &&
+           !candidate.votes.contains(voter) && !candidate.refusals.contains(voter) &&
+           !candidate.doubtful.contains(voter);
   });
 }
 
 void Core::TickElection(MonoTime now) {
-  if (!election_at_ || now < *election_at_) return;
+  if (!timer_.election_at || now < *timer_.election_at) return;
   // A hung leader that cannot be replaced still serves reads.
-  if (has_live_leader() && IsHung(leader_) &&
+  if (has_live_leader() && IsHung(leader()) &&
       (!HasQuorumWithout(NodesUnableToVote()) || WritesNeedHungVoter())) {
     return WatchLeader(now);
   }
   const Timing& timing = options_.timing;
   const bool alone = configuration().VoterNodes().size() == 1;
   // Late by that much, it was we who slept: what the leader said meanwhile may still be unread.
-  if (now - *election_at_ > timing.own_pause && !pause_credited_ && !alone) {
-    pause_credited_ = true;
-    if (election_staggered_) return ArmStaggered(now);
+  if (now - *timer_.election_at > timing.own_pause && !timer_.pause_credited && !alone) {
+    timer_.pause_credited = true;
+    if (timer_.staggered) return ArmStaggered(now);
     return ArmElection(timing.election, timing.election_jitter, now);
   }
-  pause_credited_ = false;
+  timer_.pause_credited = false;
   // A voter or witness that is up but has not responded may have a slow disk, or thousands of other
   // elections. If the timeout stayed shorter than its delay, no round would win.
-  if (AwaitsVoterThatIsUp()) late_rounds_ = std::min(late_rounds_ + 1, kLateRoundsMax);
+  if (AwaitsVoterThatIsUp()) timer_.late_rounds = std::min(timer_.late_rounds + 1, kLateRoundsMax);
   StartElection(Round::kPreVote, now);
 }
 

@@ -21,26 +21,27 @@ void Core::StepAppend(NodeId from, Append message, MonoTime now) {
     return Send(from, reply);
   }
   if (!IsSound(message)) return;
-  heard_round_ = message.round;
-  if (message.term == term() && leader_ != kNoNode && leader_ != from) return;
-  if (message.term > term() || role_ != Role::kFollower) {
+  rounds_.heard = message.round;
+  if (message.term == term() && leader() != kNoNode && leader() != from) return;
+  if (message.term > term() || role() != Role::kFollower) {
     BecomeFollower(message.term, from, now);
   } else {
-    leader_ = from;
+    GetRole<Follower>(role_).leader = from;
     HeardLeader(now);
   }
-  if (message.session < session_) return;  // Sent before the leader started over with us.
-  if (message.session > session_) {
-    session_ = message.session;
-    replied_written_ = replied_durable_ = LogIndex(0);
+  if (message.session < this_term_.session) return;  // Sent before the leader started over with us.
+  if (message.session > this_term_.session) {
+    this_term_.session = message.session;
+    this_term_.replied_written = this_term_.replied_durable = LogIndex(0);
   }
   // Where its log ended when it learned of this life: an earlier end may lack what was
   // acknowledged.
   const bool knows_us = message.life == options_.life;
-  if (in_doubt() && !doubt_until_ && knows_us) doubt_until_ = message.leader_last;
-  const bool was_up_to_date = std::exchange(was_up_to_date_, false);
+  if (in_doubt() && !this_term_.doubt_until && knows_us)
+    this_term_.doubt_until = message.leader_last;
+  const bool was_up_to_date = std::exchange(log_status_.was_up_to_date, false);
   if (Contradicts(message)) {
-    diverged_ = true;
+    log_status_.diverged = true;
     return;
   }
   if (!AgreesAt(message.prev_index, message.prev_term)) return Reject(from, message);
@@ -51,12 +52,14 @@ void Core::StepAppend(NodeId from, Append message, MonoTime now) {
   const LogIndex commit =
       std::min(message.commit, Mutated(Mutation::kCommitBeyondMessage) ? last_index() : last);
   // Pitfall 4: what this leader has shown to agree, never simply what we have.
-  verified_ = std::max(verified_, Mutated(Mutation::kAckOwnLast) ? last_index() : last);
+  this_term_.verified =
+      std::max(this_term_.verified, Mutated(Mutation::kAckOwnLast) ? last_index() : last);
   MoveCommit(commit, now);
-  if (commit_ == last_index() && commit_ == message.leader_last) settled_term_ = term();
+  if (commit_ == last_index() && commit_ == message.leader_last) log_status_.settled_term = term();
   // A new leader does not know the commit index at first.
-  was_up_to_date_ = commit_ >= message.commit &&
-                    (was_up_to_date || settled_term_ == term() || HasCommittedInTerm());
+  log_status_.was_up_to_date =
+      commit_ >= message.commit &&
+      (was_up_to_date || log_status_.settled_term == term() || HasCommittedInTerm());
   compact_before_ = std::max(compact_before_, message.compact_before);
   MaybeEndDoubt();
   // New entries are answered when they are written or durable; anything else at once.
@@ -64,9 +67,9 @@ void Core::StepAppend(NodeId from, Append message, MonoTime now) {
 }
 
 void Core::HeardLeader(MonoTime now) {
-  late_rounds_ = 0;
-  pause_credited_ = false;
-  lacks_records_ = false;
+  timer_.late_rounds = 0;
+  timer_.pause_credited = false;
+  log_status_.lacks_records = false;
   unclean_until_.reset();
   WatchLeader(now);
 }
@@ -74,13 +77,13 @@ void Core::HeardLeader(MonoTime now) {
 // Runs the election timer only while there is a reason to replace the leader.
 void Core::WatchLeader(MonoTime now) {
   const Timing& timing = options_.timing;
-  if (StateOf(leader_) != NodeState::kUp) {
+  if (StateOf(leader()) != NodeState::kUp) {
     ArmElection(timing.election, timing.election_jitter, now);
-  } else if (has_degraded_nodes() && IsHung(leader_) && !Mutated(Mutation::kHungLeaderFollowed)) {
+  } else if (has_degraded_nodes() && IsHung(leader()) && !Mutated(Mutation::kHungLeaderFollowed)) {
     // The leader's own transfer comes first, unless the disk also blocks its event loop.
     ArmElection(2 * timing.election, timing.election_jitter, now);
   } else {
-    election_at_.reset();
+    timer_.election_at.reset();
   }
 }
 
@@ -149,22 +152,22 @@ bool Core::TakeEntries(Append& message) {
 void Core::Reject(NodeId to, const Append& message) {
   AppendReply reply;
   reply.term = term();
-  reply.session = session_;
+  reply.session = this_term_.session;
   reply.rejected = true;
   reply.commit = commit_;
   reply.prev_index = message.prev_index;
   reply.hint_index = std::max(commit_, log_.LastAtOrBelow(message.prev_index, message.prev_term));
   reply.hint_term = log_.terms().TermAt(reply.hint_index);
   reply.from = options_.incarnation;
-  if (!IsHung(self())) reply.round = heard_round_;
+  if (!IsHung(self())) reply.round = rounds_.heard;
   if (TooFarBehind(message, reply.hint_index)) {
     // A copy would hide whether the recovery has discarded entries that are committed here. The
     // metadata group's copy is a snapshot, which replaces everything.
     if (options_.group != kMetadataGroup && commit_ > LogIndex(0) &&
         RecoveredBetween(last_term(), message.term)) {
-      diverged_ = true;
+      log_status_.diverged = true;
     } else {
-      copy_from_ = to;
+      output_.copy_from = to;
     }
   }
   Send(to, reply);
@@ -177,7 +180,7 @@ bool Core::TooFarBehind(const Append& message, LogIndex hint) {
 }
 
 bool Core::NeedsInstall(LogIndex last, Term last_term) const {
-  if (is_leader() || role_ == Role::kCandidate || last <= commit_) return false;
+  if (is_leader() || role() == Role::kCandidate || last <= commit_) return false;
   return last > last_index() || log_.TermAt(last) != last_term;
 }
 
@@ -197,8 +200,8 @@ void Core::Install(InitialState state, MonoTime now) {
     configurations_.resize(1);
   }
   if (log_.last_term() > term()) BecomeFollower(log_.last_term(), kNoNode, now);
-  copy_from_.reset();
-  verified_ = last_index();  // It is committed: every leader to come has it.
+  output_.copy_from.reset();
+  this_term_.verified = last_index();  // It is committed: every leader to come has it.
   MoveCommit(last_index(), now);
   MaybeEndDoubt();
   Acknowledge(/*always=*/true);
@@ -206,37 +209,39 @@ void Core::Install(InitialState state, MonoTime now) {
 
 // What we acknowledged before the power went was in the leader's log when it found us again.
 void Core::MaybeEndDoubt() {
-  if (!doubt_until_) return;
+  if (!this_term_.doubt_until) return;
   const bool durable = options_.stage == Stage::kDurable;
-  const LogIndex has = std::min(durable ? log_.durable_index() : log_.written_index(), verified_);
-  if (has < *doubt_until_) return;
+  const LogIndex has =
+      std::min(durable ? log_.durable_index() : log_.written_index(), this_term_.verified);
+  if (has < *this_term_.doubt_until) return;
   options_.in_doubt = false;
-  doubt_until_.reset();
+  this_term_.doubt_until.reset();
 }
 
 void Core::Acknowledge(bool always) {
-  if (role_ != Role::kFollower || leader_ == kNoNode || session_ == 0) return;
-  LogIndex written = std::min(log_.written_index(), verified_);
-  LogIndex durable = std::min(log_.durable_index(), verified_);
+  if (role() != Role::kFollower || leader() == kNoNode || this_term_.session == 0) return;
+  LogIndex written = std::min(log_.written_index(), this_term_.verified);
+  LogIndex durable = std::min(log_.durable_index(), this_term_.verified);
   if (Mutated(Mutation::kAckBeforeWritten) || (always && Mutated(Mutation::kEmptyAppendAcks))) {
-    written = durable = verified_;
+    written = durable = this_term_.verified;
   }
   // Where durable counts here, nothing keeps what is only written from being lost unnoticed: a
   // leader whose stage is another, for the topic has just been altered, must not count it.
   if (options_.stage == Stage::kDurable) written = durable;
-  const bool stage_moved = options_.stage == Stage::kWritten && written > replied_written_;
-  if (!always && !stage_moved && durable <= replied_durable_) return;
-  replied_written_ = written;
-  replied_durable_ = durable;
+  const bool stage_moved =
+      options_.stage == Stage::kWritten && written > this_term_.replied_written;
+  if (!always && !stage_moved && durable <= this_term_.replied_durable) return;
+  this_term_.replied_written = written;
+  this_term_.replied_durable = durable;
   AppendReply reply;
   reply.term = term();
-  reply.session = session_;
+  reply.session = this_term_.session;
   reply.written = written;
   reply.durable = durable;
   reply.commit = commit_;
   reply.from = options_.incarnation;
-  reply.round = heard_round_;
-  Send(leader_, reply);
+  reply.round = rounds_.heard;
+  Send(leader(), reply);
 }
 
 }  // namespace garam::raft

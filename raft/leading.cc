@@ -26,7 +26,9 @@ absl::StatusOr<LogIndex> Core::Propose(Term expected_term, std::vector<LogEntry>
   if (transferring()) return MakeError(Errc::kNotLeader, "the leadership is being transferred");
   if (entries.empty()) return MakeError(Errc::kInvalidRequest, "the proposal has no entries");
   const size_t bytes = PayloadBytes(entries);
-  if (uncommitted_bytes_ > 0 && uncommitted_bytes_ + bytes > options_.uncommitted_bytes_max) {
+  Leader& leader = leading();
+  const size_t uncommitted = leader.uncommitted.total();
+  if (uncommitted > 0 && uncommitted + bytes > options_.uncommitted_bytes_max) {
     return MakeError(Errc::kThrottled, "too many uncommitted bytes are waiting for a quorum");
   }
   bool new_members = false;
@@ -50,10 +52,10 @@ absl::StatusOr<LogIndex> Core::Propose(Term expected_term, std::vector<LogEntry>
     entry.term = term();
     AppendToLog(std::move(entry));
   }
-  CountUncommitted(bytes);
+  leader.uncommitted.Add(last_index(), bytes);
   if (new_members) {
     RebuildProgress(now);
-    ForgetTold();
+    leader.witnesses = {};
     FitReplicationSet(now);
     CheckQuorum(now);
   }
@@ -62,20 +64,21 @@ absl::StatusOr<LogIndex> Core::Propose(Term expected_term, std::vector<LogEntry>
 }
 
 void Core::RebuildProgress(MonoTime now) {
+  Leader& leader = leading();
   const std::vector<NodeId> nodes = configuration().Nodes();
-  std::erase_if(progress_, [&](const auto& peer) {
+  std::erase_if(leader.progress, [&](const auto& peer) {
     return !std::binary_search(nodes.begin(), nodes.end(), peer.first) ||
            peer.second.member != configuration().LatestOf(peer.first);
   });
   for (NodeId node : nodes) {
-    if (node == self() || progress_.contains(node)) continue;
+    if (node == self() || leader.progress.contains(node)) continue;
     Progress peer;
     peer.member = configuration().LatestOf(node);
     peer.session = Mutated(Mutation::kOldConversation) ? 1 : ++last_session_;
     peer.next = last_index() + 1;
     peer.last_ack = now;
     EnterProbe(node, peer, Probe::kWithEntries);
-    progress_.emplace(node, std::move(peer));
+    leader.progress.emplace(node, std::move(peer));
   }
   ScheduleResignation(now);
 }
@@ -95,7 +98,7 @@ bool Core::EnterProbe(NodeId node, Progress& peer, Probe probe) {
 }
 
 void Core::SendToAll(MonoTime now) {
-  for (auto& [node, peer] : progress_) MaybeSend(node, peer, now);
+  for (auto& [node, peer] : leading().progress) MaybeSend(node, peer, now);
 }
 
 void Core::MaybeSend(NodeId node, Progress& peer, MonoTime now) {
@@ -117,7 +120,7 @@ void Core::MaybeSend(NodeId node, Progress& peer, MonoTime now) {
   while (peer.next <= last_index() && peer.inflight_bytes < inflight_max) {
     if (!tail().Has(peer.next)) {
       peer.reading = peer.next;
-      reads_.push_back({node, peer.next, bytes_max});
+      output_.reads.push_back({node, peer.next, bytes_max});
       return;
     }
     SendEntries(node, peer, tail().Copy(peer.next, bytes_max), now);
@@ -144,7 +147,7 @@ void Core::SendEntries(NodeId node, Progress& peer, std::vector<LogEntry> entrie
     KeepPace(node, peer, bytes, now);
   }
   Send(node, Append{term(), peer.session, prev, *prev_term, commit_, std::move(entries),
-                    last_index(), configuration().LatestOf(node), first_index(), last_round_,
+                    last_index(), configuration().LatestOf(node), first_index(), rounds_.asked,
                     peer.life, compact_before_});
   peer.next = last + 1;
   peer.told_commit = std::max(peer.told_commit, std::min(commit_, last));
@@ -175,11 +178,11 @@ void Core::SendEmpty(NodeId node, Progress& peer, MonoTime now) {
 void Core::StepAppendReply(NodeId from, const AppendReply& reply, MonoTime now) {
   if (reply.term > term()) return BecomeFollower(reply.term, kNoNode, now);
   if (!is_leader() || reply.term < term()) return;
-  auto found = progress_.find(from);
-  if (found == progress_.end() || reply.session != found->second.session) return;
+  Progress* const found = FindPeer(from);
+  if (found == nullptr || reply.session != found->session) return;
   // What a replica said that was on this node before does not count for the one that is.
   if (reply.from != Incarnation(0) && reply.from != configuration().LatestOf(from)) return;
-  Progress& peer = found->second;
+  Progress& peer = *found;
   peer.last_ack = now;
   if (reply.life != peer.life) {
     peer.life = reply.life;
@@ -248,12 +251,12 @@ absl::StatusOr<uint64_t> Core::AskStillLeader(MonoTime now) {
   if (transferring() && !has_entry_of_term()) {
     return MakeError(Errc::kNotLeader, "the leadership is being transferred");
   }
-  const uint64_t round = ++last_round_;
+  const uint64_t round = ++rounds_.asked;
   if (!has_entry_of_term()) {
     AppendNoop();
     SendToAll(now);
   }
-  for (auto& [node, peer] : progress_) {
+  for (auto& [node, peer] : leading().progress) {
     if (StateOf(node) != NodeState::kDown) SendEmpty(node, peer, now);
   }
   MaybeConfirmRound();
@@ -264,24 +267,22 @@ void Core::AppendNoop() { AppendToLog({last_index() + 1, term(), EntryKind::kNoo
 
 // Raft thesis 6.4: an answer to an append of this term says that nobody newer led when it was sent.
 void Core::MaybeConfirmRound() {
-  if (confirmed_round_ == last_round_ || !HasCommittedInTerm()) return;
+  if (rounds_.confirmed == rounds_.asked || !HasCommittedInTerm()) return;
   const LogIndex heard = configuration().QuorumIndex(
       [this](NodeId node) {
-        auto found = progress_.find(node);
-        const uint64_t round = found != progress_.end() ? found->second.round
-                               : node == self()         ? last_round_
-                                                        : 0;
+        const Progress* peer = FindPeer(node);
+        const uint64_t round = peer != nullptr ? peer->round : node == self() ? rounds_.asked : 0;
         return LogIndex(static_cast<int64_t>(round));
       },
-      told_);
-  confirmed_round_ = std::max(confirmed_round_, static_cast<uint64_t>(heard.value()));
+      leading().witnesses.told);
+  rounds_.confirmed = std::max(rounds_.confirmed, static_cast<uint64_t>(heard.value()));
 }
 
 // The peer may not know of us, or we not of what it has: one empty append tells both.
 void Core::Nudge(NodeId node, MonoTime now) {
-  auto found = progress_.find(node);
-  if (found == progress_.end() || StateOf(node) == NodeState::kDown) return;
-  Progress& peer = found->second;
+  Progress* const found = FindPeer(node);
+  if (found == nullptr || StateOf(node) == NodeState::kDown) return;
+  Progress& peer = *found;
   if (peer.state == PeerState::kProbe && peer.awaiting) peer.rejected = true;
   if (peer.reading) return;
   peer.retry_at = now + options_.timing.append_retry;
@@ -289,22 +290,22 @@ void Core::Nudge(NodeId node, MonoTime now) {
 }
 
 void Core::PeerReset(NodeId node, MonoTime now) {
-  auto found = progress_.find(node);
-  if (found == progress_.end()) return;
+  Progress* const found = FindPeer(node);
+  if (found == nullptr) return;
   Progress fresh;
-  fresh.member = found->second.member;
-  fresh.life = found->second.life;
+  fresh.member = found->member;
+  fresh.life = found->life;
   fresh.session = ++last_session_;
   fresh.next = last_index() + 1;
-  fresh.last_ack = found->second.last_ack;
+  fresh.last_ack = found->last_ack;
   EnterProbe(node, fresh, Probe::kEmpty);  // It probably has most of the log.
-  found->second = std::move(fresh);
-  MaybeSend(node, found->second, now);
+  *found = std::move(fresh);
+  MaybeSend(node, *found, now);
 }
 
 void Core::SendFailed(NodeId node, MonoTime now) {
-  auto found = progress_.find(node);
-  if (found != progress_.end()) Hold(found->second, options_.timing.send_retry, now);
+  Progress* const found = FindPeer(node);
+  if (found != nullptr) Hold(*found, options_.timing.send_retry, now);
 }
 
 // Asks again, with an empty append, after `wait` and not before.
@@ -320,9 +321,9 @@ void Core::Hold(Progress& peer, Duration wait, MonoTime now) {
 
 void Core::OnEntriesRead(NodeId node, LogIndex from, absl::StatusOr<std::vector<LogEntry>> entries,
                          MonoTime now) {
-  auto found = progress_.find(node);
-  if (found == progress_.end()) return;
-  Progress& peer = found->second;
+  Progress* const found = FindPeer(node);
+  if (found == nullptr) return;
+  Progress& peer = *found;
   if (peer.reading != from) return;
   peer.reading.reset();
   // The follower had them, or has copied them meanwhile: what it lacks is behind them.
@@ -342,8 +343,8 @@ void Core::OnEntriesRead(NodeId node, LogIndex from, absl::StatusOr<std::vector<
 }
 
 void Core::MaybeCommit(MonoTime now) {
-  const LogIndex index =
-      configuration().QuorumIndex([this](NodeId node) { return MatchOf(node); }, told_);
+  const LogIndex index = configuration().QuorumIndex([this](NodeId node) { return MatchOf(node); },
+                                                     leading().witnesses.told);
   // Raft 3.6.2: only an entry of our own term commits by counting replicas. With a witness the same
   // is true of the replication set.
   const bool own_term = log_.TermAt(index) == term() || Mutated(Mutation::kCommitOldTerm);
@@ -354,27 +355,29 @@ void Core::MaybeCommit(MonoTime now) {
 }
 
 void Core::MaybeFinishTransfer() {
-  auto found = progress_.find(transferee_);
-  if (found == progress_.end() || timeout_now_sent_) return;
-  if (found->second.written < last_index()) return;
-  timeout_now_sent_ = true;
-  Send(transferee_, TimeoutNow{term()});
+  std::optional<Leader::Transfer>& transfer = leading().transfer;
+  if (!transfer || transfer->timeout_now_sent) return;
+  const Progress* target = FindPeer(transfer->target);
+  if (target == nullptr || target->written < last_index()) return;
+  transfer->timeout_now_sent = true;
+  Send(transfer->target, TimeoutNow{term()});
 }
 
 // Pitfalls 31 and 32: a leader that cannot reach a quorum of nodes makes room.
 void Core::CheckQuorum(MonoTime now) {
+  Leader& leader = leading();
   if (QuorumAmong(NodeState::kUp) || Mutated(Mutation::kNoCheckQuorum)) {
-    quorum_lost_at_.reset();
-    pause_credited_ = false;
-  } else if (!quorum_lost_at_) {
-    quorum_lost_at_ = now + options_.timing.election;
+    leader.quorum_lost_at.reset();
+    timer_.pause_credited = false;
+  } else if (!leader.quorum_lost_at) {
+    leader.quorum_lost_at = now + options_.timing.election;
   }
 }
 
 // Whether something is to come back from the peer, so that its silence means something.
 bool Core::Outstanding(NodeId node, const Progress& peer) const {
   if (StateOf(node) != NodeState::kUp) return false;
-  return peer.state != PeerState::kReplicate || peer.round < last_round_ ||
+  return peer.state != PeerState::kReplicate || peer.round < rounds_.asked ||
          MatchOf(node) < last_index() || peer.commit < commit_;
 }
 
@@ -388,17 +391,20 @@ bool Core::NeedsCommitNotice(NodeId node, const Progress& peer) const {
 void Core::RaiseCompactBefore(LogIndex before, MonoTime now) {
   if (!is_leader() || before <= compact_before_) return;
   compact_before_ = before;
-  commit_moved_at_ = std::max(commit_moved_at_, now);  // There may be more to say soon.
+  Leader& leader = leading();
+  leader.commit_moved_at = std::max(leader.commit_moved_at, now);  // There may be more to say soon.
 }
 
 std::optional<MonoTime> Core::LeaderDeadline() const {
-  std::optional<MonoTime> deadline = quorum_lost_at_;
+  const Leader& leader = leading();
+  std::optional<MonoTime> deadline = leader.quorum_lost_at;
   auto consider = [&deadline](MonoTime at) { deadline = deadline ? std::min(*deadline, at) : at; };
-  if (transfer_until_) consider(*transfer_until_);
-  if (resign_at_) consider(*resign_at_);
-  if (tell_again_at_) consider(*tell_again_at_);
-  for (const auto& [node, peer] : progress_) {
-    if (NeedsCommitNotice(node, peer)) consider(commit_moved_at_ + options_.timing.commit_notice);
+  if (leader.transfer) consider(leader.transfer->until);
+  if (leader.resign_at) consider(*leader.resign_at);
+  if (leader.witnesses.tell_again_at) consider(*leader.witnesses.tell_again_at);
+  for (const auto& [node, peer] : leader.progress) {
+    if (NeedsCommitNotice(node, peer))
+      consider(leader.commit_moved_at + options_.timing.commit_notice);
     if (peer.retry_at && Outstanding(node, peer)) consider(*peer.retry_at);
     if (peer.held_until) consider(*peer.held_until);
   }
@@ -406,30 +412,28 @@ std::optional<MonoTime> Core::LeaderDeadline() const {
 }
 
 void Core::TickLeader(MonoTime now) {
+  Leader& leader = leading();
   const Timing& timing = options_.timing;
-  if (quorum_lost_at_ && now >= *quorum_lost_at_) {
-    if (now - *quorum_lost_at_ <= timing.own_pause || pause_credited_) {
-      pause_credited_ = false;
+  if (leader.quorum_lost_at && now >= *leader.quorum_lost_at) {
+    if (now - *leader.quorum_lost_at <= timing.own_pause || timer_.pause_credited) {
+      timer_.pause_credited = false;
       return BecomeFollower(term(), kNoNode, now);
     }
-    pause_credited_ = true;
-    quorum_lost_at_ = now + timing.election;
+    timer_.pause_credited = true;
+    leader.quorum_lost_at = now + timing.election;
   }
-  if (transfer_until_ && now >= *transfer_until_) {
-    transferee_ = kNoNode;
-    transfer_until_.reset();
-  }
-  if (resign_at_ && now >= *resign_at_) TryToResign(now);
-  if (tell_again_at_ && now >= *tell_again_at_) {
-    tell_again_at_.reset();
+  if (leader.transfer && now >= leader.transfer->until) leader.transfer.reset();
+  if (leader.resign_at && now >= *leader.resign_at) TryToResign(now);
+  if (leader.witnesses.tell_again_at && now >= *leader.witnesses.tell_again_at) {
+    leader.witnesses.tell_again_at.reset();
     TellWitnesses(now);
   }
-  for (auto& [node, peer] : progress_) {
+  for (auto& [node, peer] : leader.progress) {
     if (peer.held_until && now >= *peer.held_until) {
       KeepPace(node, peer, 0, now);
       MaybeSend(node, peer, now);
     }
-    if (NeedsCommitNotice(node, peer) && now >= commit_moved_at_ + timing.commit_notice) {
+    if (NeedsCommitNotice(node, peer) && now >= leader.commit_moved_at + timing.commit_notice) {
       SendEmpty(node, peer, now);
     }
     if (!peer.retry_at || now < *peer.retry_at || !Outstanding(node, peer)) continue;

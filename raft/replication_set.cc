@@ -13,27 +13,28 @@ namespace garam::raft {
 // Requests the witnesses' votes at most once per election round, and only if they decide it. The
 // request lists the other voters, because a witness's decision depends on them.
 void Core::AskWitnesses() {
+  Candidate& candidate = candidacy();
   const Configuration& members = configuration();
-  const bool campaigning = role_ == Role::kPreCandidate || role_ == Role::kCandidate;
-  if (!members.has_witness() || !campaigning || !ballot_.asked_with.empty()) return;
-  if (!votes_.contains(self())) return;  // A candidate in doubt has not voted for itself.
-  const bool decided = !last_resort_ && members.Count(votes_, {}) == VoteResult::kWon;
-  const bool decides = members.Count(votes_, {}, {WitnessNodes(), {}}) == VoteResult::kWon;
-  if (decided || !decides || (last_resort_ && !EverybodyIn(votes_))) return;
-  ballot_.asked_with = votes_;
-  const bool pre = role_ == Role::kPreCandidate;
+  if (!members.has_witness() || !candidate.witnesses.asked_with.empty()) return;
+  if (!candidate.votes.contains(self())) return;  // A candidate in doubt has not voted for itself.
+  const bool decided =
+      !candidate.last_resort && members.Count(candidate.votes, {}) == VoteResult::kWon;
+  const bool decides = members.Count(candidate.votes, {}, {WitnessNodes(), {}}) == VoteResult::kWon;
+  if (decided || !decides || (candidate.last_resort && !EverybodyIn(candidate.votes))) return;
+  candidate.witnesses.asked_with = candidate.votes;
   WitnessVoteRequest request;
-  request.term = pre ? term() + 1 : term();
-  request.pre = pre;
+  request.term = candidate.pre ? term() + 1 : term();
+  request.pre = candidate.pre;
   // Request an unclean vote only after a refusal, so that clean elections are reported as clean.
-  request.unclean = ballot_.unclean = lacks_records_ && MayElectUncleanly();
+  request.unclean = candidate.witnesses.unclean = log_status_.lacks_records && MayElectUncleanly();
   request.incarnation = options_.incarnation;
   request.last_term = log_.last_term();
   request.configuration_index = configuration_index();
   // In a last-resort election the other voters only confirm that their logs are no better than
   // ours. They may have lost entries, so their votes prove nothing to the witness.
-  request.voters = last_resort_ ? std::vector<NodeId>{self()}
-                                : std::vector<NodeId>(votes_.begin(), votes_.end());
+  request.voters = candidate.last_resort
+                       ? std::vector<NodeId>{self()}
+                       : std::vector<NodeId>(candidate.votes.begin(), candidate.votes.end());
   for (const auto& [witness, incarnation] : members.Witnesses()) {
     request.to = incarnation;
     Send(witness, request);
@@ -42,13 +43,13 @@ void Core::AskWitnesses() {
 
 void Core::StepWitnessVoteReply(NodeId from, const WitnessVoteReply& reply, MonoTime now) {
   if (!reply.granted && reply.term > term()) return BecomeFollower(reply.term, kNoNode, now);
-  if (role_ != (reply.pre ? Role::kPreCandidate : Role::kCandidate)) return;
+  if (role() != (reply.pre ? Role::kPreCandidate : Role::kCandidate)) return;
   const Term requested_term = reply.pre ? term() + 1 : term();
   if (reply.granted && reply.term == requested_term) {
-    ballot_.votes.yes.insert(from);
+    candidacy().witnesses.votes.yes.insert(from);
   } else if (!reply.granted) {
-    ballot_.votes.no.insert(from);
-    lacks_records_ = true;
+    candidacy().witnesses.votes.no.insert(from);
+    log_status_.lacks_records = true;
     // An immediate retry would be refused too, and a replica with a more complete log starts its
     // own election. Retry after a full election timeout in case none does.
     if (!MayElectUncleanly()) {
@@ -60,16 +61,18 @@ void Core::StepWitnessVoteReply(NodeId from, const WitnessVoteReply& reply, Mono
 
 // A witness's vote counts only together with the votes that the request to it listed.
 VoteResult Core::CountWithWitnesses() const {
+  const Candidate& candidate = candidacy();
   const Configuration& members = configuration();
-  const VoteResult all = members.Count(votes_, refusals_, ballot_.votes);
+  const VoteResult all =
+      members.Count(candidate.votes, candidate.refusals, candidate.witnesses.votes);
   if (all != VoteResult::kWon) return all;
-  if (last_resort_) {
-    const bool agreed = ballot_.votes.yes == WitnessNodes();
+  if (candidate.last_resort) {
+    const bool agreed = candidate.witnesses.votes.yes == WitnessNodes();
     return agreed || MayElectUncleanly() ? VoteResult::kWon : VoteResult::kPending;
   }
-  const bool won_with_witness =
-      members.Count(ballot_.asked_with, {}, ballot_.votes) == VoteResult::kWon;
-  const bool won_without_witness = members.Count(votes_, {}) == VoteResult::kWon;
+  const bool won_with_witness = members.Count(candidate.witnesses.asked_with, {},
+                                              candidate.witnesses.votes) == VoteResult::kWon;
+  const bool won_without_witness = members.Count(candidate.votes, {}) == VoteResult::kWon;
   return won_with_witness || won_without_witness ? VoteResult::kWon : VoteResult::kPending;
 }
 
@@ -77,16 +80,17 @@ bool Core::MayElectUncleanly() const {
   if (!UncleanIsAllowed()) return false;
   const std::vector<NodeId> voters = configuration().VoterNodes();
   return std::all_of(voters.begin(), voters.end(), [this](NodeId voter) {
-    return votes_.contains(voter) || StateOf(voter) == NodeState::kDown;
+    return candidacy().votes.contains(voter) || StateOf(voter) == NodeState::kDown;
   });
 }
 
 // Whether the election just won would have been lost if unclean elections were not allowed.
 bool Core::IsUnclean() const {
-  if (ballot_.unclean && !ballot_.votes.yes.empty()) return true;
-  const bool all_agreed =
-      votes_.size() == configuration().VoterNodes().size() && ballot_.votes.yes == WitnessNodes();
-  return last_resort_ && !all_agreed;
+  const Candidate& candidate = candidacy();
+  if (candidate.witnesses.unclean && !candidate.witnesses.votes.yes.empty()) return true;
+  const bool all_agreed = candidate.votes.size() == configuration().VoterNodes().size() &&
+                          candidate.witnesses.votes.yes == WitnessNodes();
+  return candidate.last_resort && !all_agreed;
 }
 
 // --- The replication set of a leader ---
@@ -99,7 +103,7 @@ bool Core::InReplicationSet(NodeId node) const {
 
 void Core::SetCanAppend(NodeId node, bool can_append, MonoTime now) {
   const bool changed =
-      can_append ? cannot_append_.erase(node) > 0 : cannot_append_.insert(node).second;
+      can_append ? nodes_.cannot_append.erase(node) > 0 : nodes_.cannot_append.insert(node).second;
   if (changed && is_leader()) FitReplicationSet(now);
 }
 
@@ -108,7 +112,7 @@ void Core::SetCanAppend(NodeId node, bool can_append, MonoTime now) {
 bool Core::Stays(const Member& voter) const {
   if (configuration().IsReplaced(voter)) return false;
   return voter.node == self() ||
-         (StateOf(voter.node) == NodeState::kUp && !cannot_append_.contains(voter.node));
+         (StateOf(voter.node) == NodeState::kUp && !nodes_.cannot_append.contains(voter.node));
 }
 
 // Whether the excluded `voter` can rejoin the replication set. Commits will wait for it and it will
@@ -116,7 +120,7 @@ bool Core::Stays(const Member& voter) const {
 // first entry, which follows everything that earlier leaders committed.
 bool Core::Returns(const Member& voter) const {
   if (!Stays(voter)) return false;
-  const LogIndex required = std::max({commit_, configuration_index(), term_start_});
+  const LogIndex required = std::max({commit_, configuration_index(), leading().term_start});
   return voter.node == self() ||  // A leader has all committed entries.
          MatchOf(voter.node) >= required || Mutated(Mutation::kSetGrowsEarly);
 }
@@ -154,21 +158,22 @@ void Core::FitReplicationSet(MonoTime now) {
   if (next.outgoing_witness) next.outgoing_witness->excluded = outgoing;
   const Bytes encoded = Bytes::Take(next.Encode());
   AppendToLog({last_index() + 1, term(), EntryKind::kConfiguration, encoded});
-  CountUncommitted(encoded.size());
-  ForgetTold();
+  Leader& leader = leading();
+  leader.uncommitted.Add(last_index(), encoded.size());
+  leader.witnesses = {};
   // A leader that receives nothing suspects its peers one after the other. If it informed the
   // witness in between, the healthy replica could not replace it.
   if (StateOf(incoming) == NodeState::kSuspect || StateOf(outgoing) == NodeState::kSuspect)
-    tell_again_at_ = now + 2 * options_.timing.heartbeat;
+    leader.witnesses.tell_again_at = now + 2 * options_.timing.heartbeat;
   CheckQuorum(now);  // An unreachable witness counted only for the previous set.
   SendToAll(now);
 }
 
 void Core::Exclude(NodeId node, MonoTime now) {
-  if (!is_leader() || !configuration().has_witness() || cannot_append_.contains(node)) return;
-  cannot_append_.insert(node);
+  if (!is_leader() || !configuration().has_witness() || nodes_.cannot_append.contains(node)) return;
+  nodes_.cannot_append.insert(node);
   FitReplicationSet(now);
-  cannot_append_.erase(node);
+  nodes_.cannot_append.erase(node);
 }
 
 std::set<NodeId> Core::WitnessNodes() const {
@@ -177,15 +182,10 @@ std::set<NodeId> Core::WitnessNodes() const {
   return nodes;
 }
 
-void Core::ForgetTold() {
-  told_.clear();
-  tell_again_at_.reset();
-}
-
 LogIndex Core::DurableOn(NodeId node) const {
   if (node == self()) return log_.durable_index();
-  const auto found = progress_.find(node);
-  return found == progress_.end() ? LogIndex(0) : found->second.durable;
+  const Progress* peer = FindPeer(node);
+  return peer == nullptr ? LogIndex(0) : peer->durable;
 }
 
 // Sends the replication set to the witnesses, but only once their acknowledgement would commit its
@@ -193,13 +193,15 @@ LogIndex Core::DurableOn(NodeId node) const {
 // still erase that configuration, a witness might refuse its vote to every surviving replica.
 void Core::TellWitnesses(MonoTime now) {
   const Configuration& members = configuration();
-  if (!is_leader() || !members.has_excluded() || tell_again_at_) return;
+  if (!is_leader() || !members.has_excluded()) return;
+  Leader& leader = leading();
+  if (leader.witnesses.tell_again_at) return;
   const std::set<NodeId> witnesses = WitnessNodes();
-  if (told_ == witnesses) return;
+  if (leader.witnesses.told == witnesses) return;
   const LogIndex index =
       members.QuorumIndex([this](NodeId node) { return DurableOn(node); }, witnesses);
-  if (index < std::max(configuration_index(), term_start_)) return;
-  tell_again_at_ = now + options_.timing.append_retry;
+  if (index < std::max(configuration_index(), leader.term_start)) return;
+  leader.witnesses.tell_again_at = now + options_.timing.append_retry;
   WitnessUpdate update;
   update.term = term();
   update.configuration_index = configuration_index();
@@ -207,10 +209,11 @@ void Core::TellWitnesses(MonoTime now) {
     if (seat && seat->excluded != kNoNode) update.excluded.push_back(seat->excluded);
   }
   for (const auto& [witness, incarnation] : members.Witnesses()) {
-    if (told_.contains(witness) || StateOf(witness) == NodeState::kSuspect) continue;
+    if (leader.witnesses.told.contains(witness) || StateOf(witness) == NodeState::kSuspect)
+      continue;
     update.to = incarnation;
     Send(witness, update);
-    if (Mutated(Mutation::kWitnessCountsEarly)) told_.insert(witness);
+    if (Mutated(Mutation::kWitnessCountsEarly)) leader.witnesses.told.insert(witness);
   }
 }
 
@@ -218,8 +221,9 @@ void Core::StepWitnessUpdateReply(NodeId from, const WitnessUpdateReply& reply, 
   if (reply.term > term()) return BecomeFollower(reply.term, kNoNode, now);
   if (!is_leader() || reply.term < term()) return;
   if (reply.configuration_index != configuration_index()) return;
-  told_.insert(from);
-  if (told_ == WitnessNodes()) tell_again_at_.reset();
+  Leader& leader = leading();
+  leader.witnesses.told.insert(from);
+  if (leader.witnesses.told == WitnessNodes()) leader.witnesses.tell_again_at.reset();
   CheckQuorum(now);
   MaybeCommit(now);
 }

@@ -91,6 +91,7 @@ struct CoreOptions {
   // When too few voters are sure of their logs, the best log of those that are up is enough, though
   // one that is down may have had more. Otherwise all must be there.
   bool unclean_election = false;
+  size_t min_isr = 1;  // See Core::SetMinIsr.
   // A new leader that already knows its whole log to be committed appends no no-op
   // (docs/design/replication.md#elections-without-a-log-write).
   bool may_omit_noop = false;
