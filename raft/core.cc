@@ -126,10 +126,37 @@ Ready Core::TakeReady() {
     output_.commit_told = commit_;
   }
   if (!(CurrentRole() == output_.role_told)) {
+    CheckRole();
     output_.role_told = CurrentRole();
     ready.role = output_.role_told;
   }
   return ready;
+}
+
+// The invariants of each role. They are checked when a new role is reported, and before a
+// transition to follower.
+void Core::CheckRole() const {
+  GARAM_CHECK(in_doubt() || !this_term_.doubt_until);
+  // A known leader ends the wait for an unclean election.
+  GARAM_CHECK(leader() == kNoNode || (!unclean_until_ && !lacks_records()));
+  if (role() == Role::kCandidate || is_leader()) {
+    // It has begun this term itself, and has followed no leader in it.
+    GARAM_CHECK(voted_for() == self() && this_term_.session == 0,
+                "term {}, vote for {}, session {}", term().value(), voted_for().value(),
+                this_term_.session);
+    GARAM_CHECK(this_term_.has_led == is_leader(), "term {}", term().value());
+  }
+  if (is_campaigning()) {
+    GARAM_CHECK(candidacy().pre ? !candidacy().last_resort : candidacy().doubtful.empty());
+  } else if (is_leader()) {
+    GARAM_CHECK(!in_doubt() && !timer_.election_at && FindPeer(self()) == nullptr);
+    GARAM_CHECK(leading().term_start <= last_index(), "term start {}, last index {}",
+                leading().term_start.value(), last_index().value());
+    GARAM_CHECK(commit_ < last_index() || uncommitted_bytes() == 0, "{} uncommitted bytes",
+                uncommitted_bytes());
+  } else {
+    GARAM_CHECK(output_.reads.empty());
+  }
 }
 
 void Core::OnHardStateDurable(uint64_t seq, MonoTime now) {

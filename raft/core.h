@@ -312,6 +312,7 @@ class Core {
   void SetHardState(HardState state);
   bool PrecedesRecovery(Term sender) const;
   RoleChange CurrentRole() const { return {role(), term(), leader()}; }
+  void CheckRole() const;
   void MoveCommit(LogIndex to, MonoTime now);
   void AppendToLog(LogEntry entry);
   void TruncateLog(LogIndex from);
@@ -400,6 +401,7 @@ class Core {
   void FitReplicationSet(MonoTime now);
   NodeId WhomToExclude(const std::vector<Member>& voters,
                        const std::optional<WitnessSeat>& witness) const;
+  void CheckExclusion(const std::vector<Member>& voters, NodeId before, NodeId after) const;
   bool Stays(const Member& voter) const;
   bool Returns(const Member& voter) const;
   void TellWitnesses(MonoTime now);

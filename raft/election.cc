@@ -153,6 +153,7 @@ void Core::StepTimeoutNow(NodeId from, const TimeoutNow& message, MonoTime now) 
 }
 
 void Core::BecomeFollower(Term new_term, NodeId leader, MonoTime now) {
+  CheckRole();
   if (is_leader() && Mutated(Mutation::kStepDownTruncates)) TruncateLog(commit_ + 1);
   if (new_term > term()) SetHardState({new_term, kNoNode, Incarnation(0)});
   role_.emplace<Follower>().leader = leader;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/check.h"
 #include "common/mutation.h"
 
 namespace garam::raft {
@@ -26,6 +27,7 @@ void IsrTracker::Start(const std::vector<NodeId>& replicas, LogIndex last, MonoT
         Eligible(node) && has_log, Eligible(node) && !has_log, LogIndex(0), now, last, now, {}};
   }
   ++version_;
+  CheckInvariants();
 }
 
 void IsrTracker::Confirm(MonoTime now) {
@@ -33,12 +35,29 @@ void IsrTracker::Confirm(MonoTime now) {
   settle_by_ = now + kPromptly;
   for (auto& [node, replica] : replicas_) replica.caught_up_at = now;
   SettleIfNobodyIsAwaited();
+  CheckInvariants();
 }
 
 void IsrTracker::SettleIfNobodyIsAwaited() {
   if (settle_by_ && std::none_of(replicas_.begin(), replicas_.end(),
                                  [](const auto& replica) { return replica.second.awaited; })) {
     settle_by_.reset();
+  }
+}
+
+// Visits all replicas, so the calls that follow each append omit it.
+void IsrTracker::CheckInvariants() const {
+  GARAM_CHECK(confirmed_ || !settle_by_);
+  GARAM_CHECK(inherited_ <= commit_, "log end at the election {}, commit index {}",
+              inherited_.value(), commit_.value());
+  for (const auto& [node, replica] : replicas_) {
+    // The leader awaits only followers that are not members yet.
+    GARAM_CHECK(!replica.awaited || (!replica.in_sync && node != self_), "node {}", node.value());
+    // A replica that counts for min.insync.replicas is reachable, can append, and is in the
+    // replication set.
+    GARAM_CHECK(!(replica.in_sync || replica.awaited) || Eligible(node), "node {}", node.value());
+    GARAM_CHECK(replica.match == LogIndex(0) || replica.match_before_reset == LogIndex(0),
+                "node {}", node.value());
   }
 }
 
@@ -56,6 +75,7 @@ void IsrTracker::SetReplicas(const std::vector<NodeId>& replicas, MonoTime now) 
   replicas_ = std::move(kept);
   std::erase_if(not_counted_, [this](NodeId node) { return !replicas_.contains(node); });
   if (changed) ++version_;
+  CheckInvariants();
 }
 
 void IsrTracker::OnLeaderEnd(LogIndex last, MonoTime now) {
@@ -102,24 +122,29 @@ void IsrTracker::SetReachable(NodeId node, bool reachable, MonoTime now) {
   }
   auto found = replicas_.find(node);
   if (found != replicas_.end()) Reconsider(node, found->second, now);
+  CheckInvariants();
 }
 
 void IsrTracker::SetCanAppend(NodeId node, bool can_append, MonoTime now) {
   cannot_append_[node] = !can_append;
   auto found = replicas_.find(node);
   if (found != replicas_.end()) Reconsider(node, found->second, now);
+  CheckInvariants();
 }
 
 void IsrTracker::SetCounts(NodeId node, bool counts, MonoTime now) {
   const bool changed = counts ? not_counted_.erase(node) > 0 : not_counted_.insert(node).second;
   auto found = replicas_.find(node);
-  if (changed && found != replicas_.end()) Reconsider(node, found->second, now);
+  if (!changed || found == replicas_.end()) return;
+  Reconsider(node, found->second, now);
+  CheckInvariants();
 }
 
 bool IsrTracker::SetDegraded(std::vector<NodeId> nodes, MonoTime now) {
   if (nodes == degraded_) return false;
   degraded_ = std::move(nodes);
   for (auto& [node, replica] : replicas_) Reconsider(node, replica, now);
+  CheckInvariants();
   return true;
 }
 
@@ -143,6 +168,9 @@ void IsrTracker::Reconsider(NodeId node, Replica& replica, MonoTime now) {
     Remove(replica);
   } else if (!replica.in_sync && confirmed_) {
     if (replica.match >= (replica.awaited ? inherited_ : commit_)) {
+      // No replica joins without the log as of the election.
+      GARAM_CHECK(replica.match >= inherited_, "node {} has {} of {}", node.value(),
+                  replica.match.value(), inherited_.value());
       // An awaited replica has shown only that it was caught up at the election.
       if (!std::exchange(replica.awaited, false)) replica.caught_up_at = now;
       replica.in_sync = true;
@@ -179,6 +207,7 @@ void IsrTracker::Tick(MonoTime now) {
   for (auto& [node, replica] : replicas_) {
     if (MayExpire(node, replica) && now - replica.caught_up_at >= lag_max_) Remove(replica);
   }
+  CheckInvariants();
 }
 
 std::optional<MonoTime> IsrTracker::NextDeadline() const {

@@ -94,6 +94,7 @@ class IsrTracker {
   void Reconsider(NodeId node, Replica& replica, MonoTime now);
   void Remove(Replica& replica);
   void SettleIfNobodyIsAwaited();
+  void CheckInvariants() const;
 
   NodeId self_;
   Duration lag_max_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/check.h"
 #include "common/mutation.h"
 #include "raft/core.h"
 
@@ -63,6 +64,7 @@ void Core::StepWitnessVoteReply(NodeId from, const WitnessVoteReply& reply, Mono
 VoteResult Core::CountWithWitnesses() const {
   const Candidate& candidate = candidacy();
   const Configuration& members = configuration();
+  GARAM_CHECK(std::ranges::includes(candidate.votes, candidate.witnesses.asked_with));
   const VoteResult all =
       members.Count(candidate.votes, candidate.refusals, candidate.witnesses.votes);
   if (all != VoteResult::kWon) return all;
@@ -141,6 +143,22 @@ NodeId Core::WhomToExclude(const std::vector<Member>& voters,
   return missing == voters.end() ? kNoNode : missing->node;
 }
 
+// The invariants of a change of the excluded voter from `before` to `after`.
+void Core::CheckExclusion(const std::vector<Member>& voters, NodeId before, NodeId after) const {
+  if (after == before) return;
+  // Only a voter is excluded, and never the leader itself.
+  const auto is_excluded = [&](const Member& voter) {
+    return voter.node == after && (after != self() || configuration().IsReplaced(voter));
+  };
+  GARAM_CHECK(after == kNoNode || std::ranges::any_of(voters, is_excluded), "node {}",
+              after.value());
+  // A voter that rejoins can be elected, so it has all committed entries.
+  const bool rejoins = before != self() && std::ranges::count(voters, before, &Member::node) > 0;
+  GARAM_CHECK(!rejoins || MatchOf(before) >= commit_ || Mutated(Mutation::kSetGrowsEarly),
+              "node {} has {}, commit index {}", before.value(), MatchOf(before).value(),
+              commit_.value());
+}
+
 // Appends a configuration if the replication set must change. It takes effect immediately. Unlike a
 // membership change, it need not wait for the previous configuration to commit, because the members
 // stay the same.
@@ -154,10 +172,17 @@ void Core::FitReplicationSet(MonoTime now) {
     return;
   }
   Configuration next = members;
-  if (next.witness) next.witness->excluded = incoming;
-  if (next.outgoing_witness) next.outgoing_witness->excluded = outgoing;
+  if (next.witness) {
+    CheckExclusion(next.voters, next.witness->excluded, incoming);
+    next.witness->excluded = incoming;
+  }
+  if (next.outgoing_witness) {
+    CheckExclusion(next.outgoing, next.outgoing_witness->excluded, outgoing);
+    next.outgoing_witness->excluded = outgoing;
+  }
   const Bytes encoded = Bytes::Take(next.Encode());
   AppendToLog({last_index() + 1, term(), EntryKind::kConfiguration, encoded});
+  GARAM_CHECK(configuration_index() == last_index() && configuration() == next);
   Leader& leader = leading();
   leader.uncommitted.Add(last_index(), encoded.size());
   leader.witnesses = {};
@@ -201,6 +226,9 @@ void Core::TellWitnesses(MonoTime now) {
   const LogIndex index =
       members.QuorumIndex([this](NodeId node) { return DurableOn(node); }, witnesses);
   if (index < std::max(configuration_index(), leader.term_start)) return;
+  // A witness counts as having every entry, so it must never be a quorum by itself.
+  GARAM_CHECK(index <= last_index(), "quorum at {}, last index {}", index.value(),
+              last_index().value());
   leader.witnesses.tell_again_at = now + options_.timing.append_retry;
   WitnessUpdate update;
   update.term = term();
