@@ -254,7 +254,14 @@ class Simulation {
   void OnSend(NodeId from, const GroupMessage& message) {
     CheckWitness(from, message);
     world_.Note(message.group.value() * 8 + message.message.index());
-    oracle_.OnSend(from, message, At(from).kv());
+    const bool is_hung = message.group == kMetadataGroup && IsMetadataReplicaHung(At(from));
+    oracle_.OnSend(from, message, At(from).kv(), is_hung);
+  }
+
+  static bool IsMetadataReplicaHung(const SimNode& node) {
+    const auto& replicas = node.core().replicas(0);
+    const auto found = replicas.find(kMetadataGroup);
+    return found != replicas.end() && found->second->core().IsHung(node.id());
   }
 
   // Where every replica of every node stands.

@@ -70,6 +70,7 @@ void Oracle::Check(NodeId node, const Replica& replica) {
   const RaftGroupId group = replica.group();
   if (deleted_.contains(group)) return;
   View& view = views_[{node, group}];
+  view.was_hung = core.IsHung(node) || (view.was_hung && core.has_ready());
   if (core.is_leader()) CheckMatches(node, group, core, view);
   if (options_.compacted) CheckCompaction(node, replica, view);
   if (IsAsSeen(core, view)) return;
@@ -408,7 +409,7 @@ void Oracle::OnVote(NodeId voter, uint64_t disk, RaftGroupId group, Term term, N
   }
 }
 
-void Oracle::OnSend(NodeId node, const GroupMessage& message, storage::KvStore& kv) {
+void Oracle::OnSend(NodeId node, const GroupMessage& message, storage::KvStore& kv, bool is_hung) {
   if (deleted_.contains(message.group)) return;
   if (std::holds_alternative<raft::WitnessVoteReply>(message.message) ||
       std::holds_alternative<raft::WitnessUpdateReply>(message.message)) {
@@ -438,8 +439,9 @@ void Oracle::OnSend(NodeId node, const GroupMessage& message, storage::KvStore& 
   const auto* reply = std::get_if<raft::AppendReply>(&message.message);
   const bool is_gap =
       message.group == kMetadataGroup && reply != nullptr && reply->rejected && reply->round == 0;
-  if (!promises || is_gap) return;
+  if (!promises || (is_gap && is_hung)) return;
   View& view = views_[{node, message.group}];
+  if (is_gap && view.was_hung) return;
   view.term_promised = std::max(view.term_promised, term);
   Term& stored = stored_[{node, message.group}];
   if (term <= stored) return;

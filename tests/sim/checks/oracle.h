@@ -85,8 +85,9 @@ class Oracle {
   void Check(NodeId node, const Replica& replica);
   // Keeps a leader's entries for the next Check, by which they may be evicted or their log closed.
   void KeepNewEntries(NodeId node, const Replica& replica);
-  // A message of `node` leaves; `kv` is its store.
-  void OnSend(NodeId node, const GroupMessage& message, storage::KvStore& kv);
+  // A message of `node` leaves; `kv` is its store. `is_hung`: the sender is a metadata replica
+  // that believes that its disk hangs.
+  void OnSend(NodeId node, const GroupMessage& message, storage::KvStore& kv, bool is_hung);
   // The process of `node` has ended; `power`: and so has its machine.
   void OnEnded(NodeId node, bool power);
   // True if an earlier process of `node` left unsynced entries in a log that has not opened since.
@@ -182,6 +183,7 @@ class Oracle {
     Incarnation member_id{0};  // 0: not seen yet.
     bool fresh = true;         // Not seen since its process started.
     bool after_power = false;
+    bool was_hung = false;  // It may still send messages from a time when its disk counted as hung.
     std::map<NodeId, Match> matches;  // While it leads.
     Term term_promised;               // The highest that left in a message.
     int history = 0;                  // The history that its committed entries belong to.

@@ -336,8 +336,9 @@ void Cluster::Check(NodeId id, const Outgoing& outgoing) {
   if (for_witness && for_witness->pre) term = Term(0);
   auto* reply = std::get_if<AppendReply>(&outgoing.message);
   // A hung node's rejection of metadata acknowledges no entry and no round.
-  if (reply && reply->rejected && reply->round == 0 && node.core->group() == kMetadataGroup)
-    term = Term(0);
+  const bool is_gap =
+      reply && reply->rejected && reply->round == 0 && node.core->group() == kMetadataGroup;
+  if (is_gap && node.core->IsHung(id)) term = Term(0);
   oracle_.Expect(term <= node.hard_state.term, "a message of a term that is not durable left");
   if (vote && vote->granted && !vote->pre) {
     oracle_.Expect(node.hard_state.term > vote->term || node.hard_state.voted_for == outgoing.to,

@@ -57,6 +57,19 @@ TEST_F(DegradedTest, AHungNodeCatchesUpWithAControllerWhoseTermItCannotStore) {
   EXPECT_EQ(core(kC).commit_index(), core(kB).commit_index());
 }
 
+TEST_F(DegradedTest, OnlyAHungNodeReportsAGapInItsMetadataBeforeItHasStoredTheTerm) {
+  Make({.adjust = [](CoreOptions& options) { options.group = kMetadataGroup; },
+        .configuration = {}});
+  cluster().HoldDisk(kC, true);
+  const Append beyond_log{Term(5), 1, LogIndex(9), Term(5), LogIndex(0), {}};
+  cluster().Step(kC, kA, beyond_log);
+  EXPECT_THAT(Sent<AppendReply>(kC, kA), ::testing::IsEmpty());
+  Announce(kC, Degradation::kHungDisk);
+  cluster().Step(kC, kA, beyond_log);
+  EXPECT_THAT(Sent<AppendReply>(kC, kA),
+              ::testing::ElementsAre(::testing::Field(&AppendReply::rejected, true)));
+}
+
 TEST_F(DegradedTest, FollowersReplaceAHungLeaderThatDoesNotResign) {
   MakeLed();
   cluster().Isolate(kA);
