@@ -46,12 +46,13 @@ absl::Status PartitionContext::CheckReadable(std::optional<Term> current_leader_
 }
 
 absl::Status PartitionContext::HungDiskError() const {
-  if (!replica.leads()) return NotLeader();
-  return MakeError(Errc::kStorage, "the leader's disk hangs");
+  return replica.leads() ? LeaderDiskHangs() : NotLeader();
 }
 
 absl::Status NotLeader() {
   return MakeError(Errc::kNotLeader, "this broker does not lead the partition; refresh metadata");
 }
+
+absl::Status LeaderDiskHangs() { return MakeError(Errc::kStorage, "the leader's disk hangs"); }
 
 }  // namespace garam

@@ -70,5 +70,6 @@ struct PartitionContext {
 };
 
 absl::Status NotLeader();
+absl::Status LeaderDiskHangs();
 
 }  // namespace garam

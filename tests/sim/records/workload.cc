@@ -4,8 +4,8 @@
 
 #include <utility>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "broker/partition/partition_context.h"
 #include "common/records/record_batch.h"
 #include "common/status.h"
 #include "coordinator/metadata/image/metadata_image.h"
@@ -412,7 +412,7 @@ void Workload::ReadFrom(const Target& target, Offset from, std::function<void()>
         partition->Read(spec, [this, target, from, done, take, again, unwritten,
                                source = SourceOf(*partition)](absl::StatusOr<ReadResult> result) {
           // A broker counts as hung for some seconds after its disk has recovered.
-          const bool is_hung = absl::StrContains(result.status().message(), "disk hangs");
+          const bool is_hung = result.status() == LeaderDiskHangs();
           if (ErrcOf(result.status()) == Errc::kNotLeader || is_hung || !take()) return;
           // The log has begun later meanwhile.
           const bool moved = options_.has(Fault::kRetention);
