@@ -9,13 +9,21 @@
 #include "common/text/utf8_prefix.h"
 #include "common/uuid.h"
 #include "coordinator/groups/base/group_errors.h"
-#include "coordinator/groups/base/group_memory.h"
 #include "coordinator/groups/consumer/consumer_records.h"
+#include "coordinator/groups/offset_rules.h"
 #include "coordinator/groups/share/share_group.h"
 
 namespace garam {
 
-GroupCoordinator::GroupCoordinator(Env env) : env_(std::move(env)) {}
+GroupCoordinator::GroupCoordinator(Env env)
+    : env_(std::move(env)),
+      shares_({.limits = env_.limits,
+               .now = env_.now,
+               .topics = env_.topics,
+               .times = env_.share_times,
+               .may_store_updates = env_.may_store_share_updates,
+               .memory = env_.memory},
+              *this) {}
 
 GroupCoordinator::~GroupCoordinator() = default;
 
@@ -104,7 +112,7 @@ absl::StatusOr<GroupCoordinator::Group*> GroupCoordinator::Find(const std::strin
 
 absl::StatusOr<GroupCoordinator::Group*> GroupCoordinator::FindNamed(
     const std::string& group) const {
-  if (group.empty()) return MakeError(Errc::kInvalidGroupId, "the group id is empty");
+  if (group.empty()) return EmptyGroupId();
   return Find(group);
 }
 
@@ -118,7 +126,8 @@ GroupCoordinator::Group& GroupCoordinator::Make(const std::string& group,
     return assigned && (!has_other || !assigned->members.empty());
   };
   if (stored != nullptr && stored->is_share_group()) {
-    place->share = NewShareGroup(group, stored);
+    place->share =
+        shares_.NewGroup(group, stored->share.value_or(ShareMembership()), stored->share_states);
   } else if (stored != nullptr && is_it(stored->consumer, stored->classic || stored->streams)) {
     place->consumer = std::make_unique<ConsumerGroup>(ConsumerEnvOf(group), *stored->consumer, now);
   } else if (stored != nullptr && is_it(stored->streams, stored->classic.has_value())) {
@@ -166,12 +175,6 @@ AssignedGroup* GroupCoordinator::Group::assigned() const {
   if (consumer) return consumer.get();
   if (streams) return streams.get();
   return share.get();
-}
-
-bool GroupCoordinator::Group::AllHavePartitions() const {
-  if (share) return share->IsReconciled();
-  if (assigned() != nullptr) return assigned()->StateName() == "Stable";
-  return classic->state() == ClassicGroup::State::kStable;
 }
 
 // Judged from outside: whatever deals partitions out anew begins a generation, or an epoch.
@@ -317,8 +320,7 @@ void GroupCoordinator::Join(const std::string& group, JoinRequest request, JoinD
   if ((*found)->consumer && !(*found)->empty()) {
     return With(group, [&] { JoinConsumers(group, **found, request, std::move(done)); });
   }
-  if ((*found)->share || ((*found)->streams && !(*found)->empty()))
-    return refuse(ProtocolDiffers());
+  if (!(*found)->classic && !(*found)->IsUnused()) return refuse(ProtocolDiffers());
   if (!(*found)->classic) BecomeClassic(group);
   With(group, [&] { (*found)->classic->Join(std::move(request), env_.now(), std::move(done)); });
 }
@@ -327,7 +329,7 @@ void GroupCoordinator::Sync(const std::string& group, SyncRequest request, SyncD
   const auto refuse = [&](absl::Status status) { std::move(done)({std::move(status)}); };
   absl::StatusOr<Group*> found = FindNamed(group);
   if (!found.ok()) return refuse(found.status());
-  if (*found == nullptr || (*found)->streams || (*found)->share) return refuse(UnknownMember());
+  if (*found == nullptr || !(*found)->TakesClassicMembers()) return refuse(UnknownMember());
   if ((*found)->consumer) {
     return With(group, [&] { SyncConsumers(group, **found, request, std::move(done)); });
   }
@@ -337,7 +339,7 @@ void GroupCoordinator::Sync(const std::string& group, SyncRequest request, SyncD
 absl::Status GroupCoordinator::Heartbeat(const std::string& group, const MemberName& member,
                                          int32_t generation) {
   ASSIGN_OR_RETURN(Group* const found, FindNamed(group));
-  if (found == nullptr || found->streams || found->share) return UnknownMember();
+  if (found == nullptr || !found->TakesClassicMembers()) return UnknownMember();
   return With(group, [&] {
     return found->consumer ? found->consumer->Heartbeat(member, generation, env_.now())
                            : found->classic->Heartbeat(member, generation, env_.now());
@@ -367,36 +369,14 @@ absl::Status GroupCoordinator::CheckFirstCommit(const std::string& group,
   return MakeError(Errc::kIllegalGeneration, "the group does not exist: rejoin");
 }
 
-absl::Status GroupCoordinator::CheckSize(const std::string& group,
-                                         const OffsetCommit& commit) const {
-  const GroupStore::Group* const stored = store_.Find(group);
-  const GroupStore::Offsets none;
-  const GroupStore::Offsets& kept = stored == nullptr ? none : stored->offsets;
-  size_t all = 0;
-  size_t more = 0;
-  for (const auto& [partition, offset] : commit.offsets) {
-    const size_t bytes =
-        kGroupEntryBytes + group.size() + partition.first.size() + offset.metadata.size();
-    all += bytes;
-    const auto known = kept.find(partition);
-    const size_t had =
-        known == kept.end() ? 0 : bytes - offset.metadata.size() + known->second.metadata.size();
-    more += bytes - std::min(bytes, had);
-  }
-  if (all > env_.limits.group_bytes_max) {
-    return MakeError(Errc::kOffsetMetadataTooLarge,
-                     "the commit has too many partitions or too much metadata: split it");
-  }
-  return CheckGroupMemory(env_.memory, more, /*newcomer=*/stored == nullptr);
-}
-
 void GroupCoordinator::CommitOffsets(const std::string& group, OffsetCommit commit,
                                      StatusDone done) {
   const absl::StatusOr<Group*> found = Find(group);
   if (!found.ok()) return std::move(done)(found.status());
-  absl::Status may = *found == nullptr ? CheckFirstCommit(group, commit)
-                                       : With(group, [&] { return CheckCommit(**found, commit); });
-  may.Update(CheckSize(group, commit));
+  absl::Status may = *found == nullptr
+                         ? CheckFirstCommit(group, commit)
+                         : With(group, [&] { return CheckCommit(group, **found, commit); });
+  may.Update(CheckCommitFits(group, store_.Find(group), commit.offsets, env_.limits, env_.memory));
   if (in_memory_) may.Update(OffsetsAreReadOnly());
   if (!may.ok() || commit.offsets.empty()) return std::move(done)(std::move(may));
   std::vector<GroupRecord> records;
@@ -432,7 +412,7 @@ absl::StatusOr<const GroupStore::Offsets*> GroupCoordinator::OffsetsOf(
     const std::string& group, const std::optional<EpochOfMember>& by) const {
   if (!leads_) return NotCoordinator();
   const auto known = groups_.find(group);
-  if (known != groups_.end() && known->second->share) return nullptr;
+  if (known != groups_.end() && !known->second->CommitsOffsets()) return nullptr;
   if (by && known != groups_.end() && known->second->assigned() != nullptr) {
     RETURN_IF_ERROR(known->second->assigned()->CheckFetch(by->member, by->epoch));
   }

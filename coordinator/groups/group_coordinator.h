@@ -32,14 +32,12 @@
 #include "coordinator/groups/classic/classic_group.h"
 #include "coordinator/groups/consumer/consumer_group.h"
 #include "coordinator/groups/group_store.h"
-#include "coordinator/groups/share/share_group_types.h"
+#include "coordinator/groups/share/share_coordinator.h"
 #include "coordinator/groups/streams/streams_group.h"
 
 namespace garam {
 
-class ShareGroup;
-
-class GroupCoordinator final : public HostedCoordinator {
+class GroupCoordinator final : public HostedCoordinator, private ShareGroupHost {
  public:
   using StatusDone = absl::AnyInvocable<void(absl::Status) &&>;
 
@@ -117,28 +115,9 @@ class GroupCoordinator final : public HostedCoordinator {
   void Heartbeat(const std::string& group, const StreamsHeartbeat& request, StreamsDone done);
   absl::StatusOr<StreamsGroupDescription> DescribeStreams(const std::string& group) const;
 
-  // The same for share groups; as ShareGroup::Heartbeat. A share group never changes its type, and
-  // no other group becomes one.
-  using ShareDone = absl::AnyInvocable<void(absl::StatusOr<ShareHeartbeatResult>) &&>;
-  void Heartbeat(const std::string& group, const ShareHeartbeat& request, ShareDone done);
-  absl::StatusOr<DescribedShareGroup> DescribeShare(const std::string& group) const;
-
-  // As ShareBackend::Load. Also kUnknownTopicId and kGroupFull if the state has to be created.
-  using ShareStateDone = absl::AnyInvocable<void(absl::StatusOr<ShareState>) &&>;
-  void LoadShareState(const SharePartitionKey& key, ShareOwner owner, ShareStateDone done);
-  // As ShareBackend::Store. Also kInvalidRequest for a malformed state, and kGroupFull.
-  void StoreShareState(const SharePartitionKey& key, ShareOwner owner, int64_t sequence,
-                       ShareState state, StatusDone done);
-  // The committed states of a share group, or null. Valid until the next call.
-  absl::StatusOr<const StoredShareStates*> ShareStatesOf(const std::string& group) const;
-  // Replaces the states by empty ones with these start offsets, and creates the group if necessary.
-  // kInvalidGroupId, kGroupNotFound (it has another type), kGroupNotEmpty, kGroupFull.
-  void AlterShareOffsets(const std::string& group, const ShareStarts& starts, StatusDone done);
-  // Deletes all states of `topics`. One status per topic: kUnknownTopic if it has no state.
-  // kInvalidGroupId, kGroupNotFound and kGroupNotEmpty for the whole request.
-  using DeletedDone = absl::AnyInvocable<void(absl::StatusOr<std::vector<absl::Status>>) &&>;
-  void DeleteShareOffsets(const std::string& group, const std::vector<TopicId>& topics,
-                          DeletedDone done);
+  // The requests of share groups.
+  ShareCoordinator& shares() { return shares_; }
+  const ShareCoordinator& shares() const { return shares_; }
 
   struct OffsetCommit {
     MemberName member{};
@@ -171,6 +150,7 @@ class GroupCoordinator final : public HostedCoordinator {
   // kGroupNotFound, kGroupNotEmpty: it has members, or a transaction that is open commits offsets
   // of it.
   void DeleteGroup(const std::string& group, StatusDone done);
+  using DeletedDone = absl::AnyInvocable<void(absl::StatusOr<std::vector<absl::Status>>) &&>;
   // One status a partition: kGroupSubscribed where a member reads the topic, or a transaction that
   // is open has committed an offset. kGroupNotFound, and
   // kGroupNotEmpty for members of other protocol types, for all of it.
@@ -221,7 +201,15 @@ class GroupCoordinator final : public HostedCoordinator {
     int32_t current() const {
       return assigned() != nullptr ? assigned()->epoch() : classic->generation();
     }
-    bool AllHavePartitions() const;
+    bool AllHavePartitions() const {
+      return classic ? classic->state() == ClassicGroup::State::kStable
+                     : assigned()->IsReconciled();
+    }
+    bool TakesClassicMembers() const { return classic || consumer; }
+    bool CommitsOffsets() const { return classic || assigned()->CommitsOffsets(); }
+    bool IsPermanent() const { return !classic && assigned()->IsPermanent(); }
+    // Whether it may expire, or be replaced by a group of another type.
+    bool IsUnused() const { return empty() && !IsPermanent(); }
   };
 
   // Whether a member has asked for something, or its time is up.
@@ -235,8 +223,7 @@ class GroupCoordinator final : public HostedCoordinator {
   // What stands in the store makes it one or the other; nothing: an empty classic group.
   Group& Make(const std::string& group, const GroupStore::Group* stored);
   ClassicGroup::Env EnvOf(const std::string& group);
-  absl::Status CheckRoom() const;
-  absl::Status CheckSize(const std::string& group, const OffsetCommit& commit) const;
+  absl::Status CheckRoom() const override;
   absl::Status CheckJoin(const JoinRequest& request) const;
   absl::Status CheckFirstCommit(const std::string& group, const OffsetCommit& commit) const;
   void Settle(const std::string& group, Cause cause = Cause::kRequest);
@@ -283,28 +270,23 @@ class GroupCoordinator final : public HostedCoordinator {
   template <class Answer, class Done>
   void AnswerAfter(const std::string& group, Group& entry, std::vector<GroupRecord> records,
                    Answer answer, Done done);
-  absl::Status CheckCommit(Group& entry, const OffsetCommit& commit);
+  absl::Status CheckCommit(const std::string& group, Group& entry, const OffsetCommit& commit);
   static bool SubscribesTo(const Group& group, const std::string& topic);
 
-  // Share groups: group_coordinator_shares.cc.
-  std::unique_ptr<ShareGroup> NewShareGroup(const std::string& group,
-                                            const GroupStore::Group* stored) const;
-  // The same errors as FindNamed, and kGroupNotFound unless `group` is a share group.
-  absl::StatusOr<Group*> FindShareGroup(const std::string& group) const;
-  // Calls `change(share_group, records)`, which returns a Status or a StatusOr, and passes its
-  // result to `done` once the records are committed. If `creates` is set and there is no such
-  // group, a successful change creates it.
-  template <class Change, class Done>
-  void ChangeShareGroup(const std::string& group, bool creates, Change change, Done done);
-  // As AppendOf, followed by `states` in as many batches as they need.
-  void AppendWithShareStates(const std::string& group, Group& entry,
-                             std::vector<GroupRecord> records, std::vector<GroupRecord> states,
-                             StatusDone then);
-  // Deletes the states of the topics that `is_deleted` names, in all share groups.
-  void DropShareStates(absl::FunctionRef<bool(const TopicId&)> is_deleted);
+  // ShareGroupHost, with CheckRoom: group_coordinator_shares.cc.
+  absl::StatusOr<ShareGroup*> FindShareGroup(const std::string& group) const override;
+  void ForEachShareGroup(
+      absl::FunctionRef<void(const std::string& group, ShareGroup&)> visit) const override;
+  absl::StatusOr<const StoredShareStates*> CommittedShareStates(
+      const std::string& group) const override;
+  bool IsReadOnly() const override { return in_memory_; }
+  void OnShareGroupChanged(const std::string& group, std::unique_ptr<ShareGroup> created) override;
+  void AppendForGroup(const std::string& group, std::vector<GroupRecord> records,
+                      StatusDone done) override;
 
   const Env env_;
   GroupStore store_;
+  ShareCoordinator shares_;
   bool leads_ = false;
   bool in_memory_ = false;
   uint64_t leadership_ = 0;  // Completions of an earlier one say nothing any more.

@@ -24,7 +24,7 @@ void GroupCoordinator::Heartbeat(const std::string& group, ConsumerHeartbeat req
                                  ConsumerDone done) {
   const absl::StatusOr<Group*> found = Find(group);
   if (!found.ok()) return std::move(done)(found.status());
-  if (*found != nullptr && (*found)->share)
+  if (*found != nullptr && (*found)->IsPermanent())
     return std::move(done)(WrongGroupType(group, "consumer"));
   const bool joins = request.epoch == kJoinEpoch;
   if (joins && request.member_id.empty()) {
@@ -195,8 +195,9 @@ absl::StatusOr<ConsumerGroupDescription> GroupCoordinator::DescribeConsumers(
   return found->consumer->Describe();
 }
 
-absl::Status GroupCoordinator::CheckCommit(Group& entry, const OffsetCommit& commit) {
-  if (entry.share) return WrongGroupType(entry.share->group_id(), "consumer");
+absl::Status GroupCoordinator::CheckCommit(const std::string& group, Group& entry,
+                                           const OffsetCommit& commit) {
+  if (!entry.CommitsOffsets()) return WrongGroupType(group, "consumer");
   // Producers before KIP-447 do not say for which member they commit.
   const bool named =
       commit.generation >= 0 || !commit.member.id.empty() || commit.member.instance_id;

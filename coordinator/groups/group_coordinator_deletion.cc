@@ -1,11 +1,10 @@
 // GroupCoordinator's deletion and expiration of groups and offsets.
-#include <algorithm>
-#include <limits>
 #include <utility>
 
 #include "common/status.h"
 #include "coordinator/groups/base/group_errors.h"
 #include "coordinator/groups/group_coordinator.h"
+#include "coordinator/groups/offset_rules.h"
 #include "proto/kafka/consumer_protocol.h"
 
 namespace garam {
@@ -73,7 +72,7 @@ void GroupCoordinator::DeleteOffsets(const std::string& group,
   if (!found.ok()) return std::move(done)(found.status());
   if (*found == nullptr) return std::move(done)(NoSuchGroup(group));
   const Group& entry = **found;
-  if (entry.share) return std::move(done)(WrongGroupType(group, "consumer"));
+  if (!entry.CommitsOffsets()) return std::move(done)(WrongGroupType(group, "consumer"));
   if (entry.classic && !entry.empty() &&
       entry.classic->protocol_type() != kafka::kConsumerProtocolType) {
     return std::move(done)(GroupHasMembers());
@@ -105,15 +104,8 @@ void GroupCoordinator::DeleteOffsets(const std::string& group,
 
 void GroupCoordinator::DropTopic(const std::string& topic, const TopicId& id) {
   if (!leads_) return;
-  std::vector<GroupRecord> records;
-  for (const auto& [name, stored] : store_.groups()) {
-    auto at = stored.offsets.lower_bound({topic, std::numeric_limits<int32_t>::min()});
-    for (; at != stored.offsets.end() && at->first.first == topic; ++at) {
-      if (at->second.IsOf(id)) records.push_back(OffsetTombstone(name, at->first));
-    }
-  }
-  AppendInParts(std::move(records), [](const absl::Status&) {});
-  DropShareStates([&id](const TopicId& other) { return other == id; });
+  AppendInParts(OffsetsOfDeletedTopic(store_, topic, id), [](const absl::Status&) {});
+  shares_.DropStates([&id](const TopicId& other) { return other == id; });
 }
 
 std::vector<GroupRecord> GroupCoordinator::Expired(const std::string& group,
@@ -121,28 +113,22 @@ std::vector<GroupRecord> GroupCoordinator::Expired(const std::string& group,
                                                    int64_t now_ms) const {
   const Group& entry = *groups_.at(group);
   const ClassicGroup* const classic = entry.classic.get();
-  std::vector<GroupRecord> records;
   if (classic != nullptr && !classic->empty()) {
     const bool consumers = classic->protocol_type() == kafka::kConsumerProtocolType;
-    if (!consumers || classic->state() != ClassicGroup::State::kStable) return records;
+    if (!consumers || classic->state() != ClassicGroup::State::kStable) return {};
   }
-  const int64_t kept_ms = std::chrono::duration_cast<Millis>(env_.limits.offsets_retention).count();
-  const std::shared_ptr<const GroupTopics> topics = env_.topics();
-  for (const auto& [partition, offset] : stored.offsets) {
-    if (stored.pending.contains(partition)) continue;
-    // The topic may have gone while nobody coordinated here.
-    const bool outlived = !offset.topic_id.IsZero() && !topics->NameOf(offset.topic_id);
-    if (!outlived && !entry.empty() && SubscribesTo(entry, partition.first)) continue;
-    const bool was_joined =
-        classic != nullptr && classic->empty() && !classic->protocol_type().empty();
-    const int64_t since = was_joined
-                              ? std::max(classic->state_since_ms(), offset.commit_timestamp_ms)
-                              : offset.commit_timestamp_ms;
-    const bool over = offset.expire_timestamp_ms != -1 ? now_ms >= offset.expire_timestamp_ms
-                                                       : now_ms - since >= kept_ms;
-    if (over) records.push_back(OffsetTombstone(group, partition));
-  }
-  return records;
+  const bool was_joined =
+      classic != nullptr && classic->empty() && !classic->protocol_type().empty();
+  const auto is_subscribed = [&entry](const std::string& topic) {
+    return !entry.empty() && SubscribesTo(entry, topic);
+  };
+  return ExpiredOffsets(
+      group, stored,
+      {.now_ms = now_ms,
+       .retention = env_.limits.offsets_retention,
+       .empty_since_ms = was_joined ? std::optional(classic->state_since_ms()) : std::nullopt,
+       .is_subscribed = is_subscribed,
+       .topics = *env_.topics()});
 }
 
 void GroupCoordinator::Expire() {
@@ -155,7 +141,7 @@ void GroupCoordinator::Expire() {
     if (group.deleting || group.reloading) continue;
     std::vector<GroupRecord> records = Expired(name, stored, now_ms);
     const bool all = records.size() == stored.offsets.size() && stored.pending.empty();
-    if (all && group.empty() && !group.share) {  // Share groups never expire.
+    if (all && group.IsUnused()) {
       over.push_back(name);
     } else {
       AppendInParts(std::move(records), [](const absl::Status&) {});
@@ -163,14 +149,14 @@ void GroupCoordinator::Expire() {
   }
   std::vector<std::string> without_rows;
   for (const auto& [name, group] : groups_) {
-    if (store_.Find(name) != nullptr || group->share) continue;
+    if (store_.Find(name) != nullptr || group->IsPermanent()) continue;
     // A group has had members and no rows if all of its appends failed.
     (group->empty() && group->current() > 0 ? over : without_rows).push_back(name);
   }
   for (const std::string& name : over) DeleteGroup(name, [](const absl::Status&) {});
   for (const std::string& name : without_rows) Settle(name);
   // A topic may have been deleted while no broker coordinated these groups.
-  DropShareStates([topics = env_.topics()](const TopicId& id) { return !topics->NameOf(id); });
+  shares_.DropStates([topics = env_.topics()](const TopicId& id) { return !topics->NameOf(id); });
 }
 
 }  // namespace garam

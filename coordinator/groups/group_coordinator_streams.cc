@@ -20,7 +20,7 @@ void GroupCoordinator::Heartbeat(const std::string& group, const StreamsHeartbea
   // A heartbeat that fails must not create a group, so a new group is installed only afterwards.
   std::unique_ptr<StreamsGroup> created;
   if (*found == nullptr || !(*found)->streams) {
-    const bool may_create = *found == nullptr || ((*found)->empty() && !(*found)->share);
+    const bool may_create = *found == nullptr || (*found)->IsUnused();
     if (!may_create) return std::move(done)(WrongGroupType(group, "streams"));
     if (request.epoch != kJoinEpoch) return std::move(done)(NoSuchGroup(group));
     if (*found == nullptr) {

@@ -38,18 +38,18 @@ ShareCallResult ResultWithoutValue(const absl::Status& status) {
 
 void CallCoordinator(GroupCoordinator& coordinator, ShareCall call, ShareCallDone done) {
   if (auto* const store = std::get_if<StoreStateCall>(&call.body)) {
-    return coordinator.StoreShareState(
+    return coordinator.shares().StoreState(
         store->key, store->owner, store->sequence, std::move(store->state),
         [done = std::move(done)](const absl::Status& status) mutable {
           std::move(done)(ResultWithoutValue(status));
         });
   }
   const auto& load = std::get<LoadStateCall>(call.body);
-  coordinator.LoadShareState(load.key, load.owner,
-                             [done = std::move(done)](absl::StatusOr<ShareState> state) mutable {
-                               if (!state.ok()) return std::move(done)(state.status());
-                               std::move(done)(ShareCallValue{.state = *std::move(state)});
-                             });
+  coordinator.shares().LoadState(
+      load.key, load.owner, [done = std::move(done)](absl::StatusOr<ShareState> state) mutable {
+        if (!state.ok()) return std::move(done)(state.status());
+        std::move(done)(ShareCallValue{.state = *std::move(state)});
+      });
 }
 
 void ServeAtCoordinator(const std::shared_ptr<Partition>& partition, ShareCall call,

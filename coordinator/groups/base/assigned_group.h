@@ -51,10 +51,16 @@ class AssignedGroup {
   virtual size_t size() const = 0;
   virtual int32_t epoch() const = 0;
   virtual std::string_view StateName() const = 0;
+  // Whether every member has its assignment for the current group epoch.
+  virtual bool IsReconciled() const { return StateName() == "Stable"; }
+  // Whether the group stays until it is deleted: when empty, it neither expires nor changes type.
+  virtual bool IsPermanent() const { return false; }
   virtual bool SubscribesTo(const std::string& topic) const = 0;
   // All topics for which SubscribesTo is true. They need not exist.
   virtual std::set<std::string> Subscriptions() const = 0;
 
+  // Whether the group has committed offsets, which OffsetCommit, OffsetFetch and OffsetDelete use.
+  virtual bool CommitsOffsets() const { return true; }
   // Whether `member` exists and has a member epoch. A classic member has a generation instead.
   virtual bool UsesMemberEpoch(const std::string& member) const = 0;
   // Checks that the member may commit these offsets. With an older epoch, it may commit only for

@@ -14,6 +14,10 @@ inline absl::Status NotCoordinator() {
                    "this broker is not the group's coordinator: find it again");
 }
 
+inline absl::Status EmptyGroupId() {
+  return MakeError(Errc::kInvalidGroupId, "the group id is empty");
+}
+
 inline absl::Status NoSuchGroup(const std::string& group) {
   return MakeError(Errc::kGroupNotFound, absl::StrCat("Group ", group, " not found."));
 }

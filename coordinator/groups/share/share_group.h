@@ -74,12 +74,12 @@ class ShareGroup final : public AssignedGroupBase<ShareProtocolTraits> {
   SharePartitionStates& states() { return states_; }
 
   DescribedShareGroup Describe() const;
-  // Whether every member has received its assignment for the current group epoch.
-  bool IsReconciled() const { return AssignmentStateName() == "Stable"; }
 
-  const std::string& group_id() const override { return env_.name; }
   std::string_view type() const override { return "share"; }
   std::string_view StateName() const override { return empty() ? "Empty" : "Stable"; }
+  bool IsReconciled() const override { return AssignmentStateName() == "Stable"; }
+  bool IsPermanent() const override { return true; }
+  bool CommitsOffsets() const override { return false; }
   bool SubscribesTo(const std::string& topic) const override {
     return subscribers_.contains(topic);
   }
@@ -88,6 +88,7 @@ class ShareGroup final : public AssignedGroupBase<ShareProtocolTraits> {
 
  private:
   // AssignedGroupBase. Members own no partitions, so CountOwnership counts subscriptions.
+  const std::string& group_id() const override { return env_.name; }
   void CountOwnership(const ShareGroupMember& member, int32_t delta) override;
   void Fence(const std::set<std::string>& ids, Records& records) override;
   bool OwnsOnlyAssigned(const ShareHeartbeat&, const ShareGroupMember&) const override {

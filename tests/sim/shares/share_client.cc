@@ -120,8 +120,9 @@ void ShareClient::Heartbeat() {
     assigned_.clear();
     for (const auto& [topic, partitions] : *answer->assignment) assigned_ = partitions;
   };
-  env_.reach(
-      [request, take](GroupCoordinator& groups, Term) { groups.Heartbeat(kGroup, request, take); });
+  env_.reach([request, take](GroupCoordinator& groups, Term) {
+    groups.shares().Heartbeat(kGroup, request, take);
+  });
 }
 
 void ShareClient::Send(SimNode& node, std::function<void()> task) {

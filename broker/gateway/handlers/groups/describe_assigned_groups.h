@@ -4,6 +4,7 @@
 // Threads: the request's shard.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -18,18 +19,19 @@ namespace garam {
 // Decodes a `Message`, calls `describe` on the coordinator of each group, and responds.
 // `topics_of` lists the topics of a group, on all of which the caller needs Describe.
 // `fill_group` and `fill_member` set the response fields that are specific to the group type.
-template <class Message, class Response, class Description, class FillGroup, class FillMember>
-void DescribeAssignedGroups(
-    const RequestPtr& request,
-    absl::StatusOr<Description> (GroupCoordinator::*describe)(const std::string&) const,
-    std::vector<std::string_view> (*topics_of)(const Description&), FillGroup fill_group,
-    FillMember fill_member) {
+template <class Message, class Response, class Description, class Describe, class FillGroup,
+          class FillMember>
+void DescribeAssignedGroups(const RequestPtr& request, Describe describe,
+                            std::vector<std::string_view> (*topics_of)(const Description&),
+                            FillGroup fill_group, FillMember fill_member) {
   const auto message = request->Decode<Message>();
   if (!message.has_value()) return;
   AnswerEachGroup<Description>(
       request, AclOperation::kDescribe, message->group_ids, &Response::groups,
       [describe](const GroupCoordinator& coordinator, const std::string& group,
-                 DoneWith<Description> done) { std::move(done)((coordinator.*describe)(group)); },
+                 DoneWith<Description> done) {
+        std::move(done)(std::invoke(describe, coordinator, group));
+      },
       [request, operations = message->include_authorized_operations, topics_of, fill_group,
        fill_member](auto& described, absl::StatusOr<Description> group) {
         const absl::Status status =

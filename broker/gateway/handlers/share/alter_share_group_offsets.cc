@@ -65,10 +65,10 @@ void ResetShareOffsets(const RequestPtr& request,
   CallCoordinator<Nothing>(
       *request, reset->group,
       [reset](GroupCoordinator& groups, DoneWith<Nothing> done) {
-        groups.AlterShareOffsets(reset->group, reset->starts,
-                                 [done = std::move(done)](const absl::Status& status) mutable {
-                                   std::move(done)(ToNothing(status));
-                                 });
+        groups.shares().AlterOffsets(reset->group, reset->starts,
+                                     [done = std::move(done)](const absl::Status& status) mutable {
+                                       std::move(done)(ToNothing(status));
+                                     });
       },
       [request, reset](const absl::StatusOr<Nothing>& result) {
         if (!result.ok()) return FailShareOffsetsReset(*request, result.status());

@@ -81,7 +81,7 @@ void HandleDeleteShareGroupOffsets(RequestPtr request) {
       *request, group,
       [group, topics = std::move(topics)](GroupCoordinator& groups,
                                           DoneWith<ShareTopicStatuses> done) {
-        groups.DeleteShareOffsets(group, topics, std::move(done));
+        groups.shares().DeleteOffsets(group, topics, std::move(done));
       },
       [request, group,
        response = std::move(response)](const absl::StatusOr<ShareTopicStatuses>& statuses) mutable {

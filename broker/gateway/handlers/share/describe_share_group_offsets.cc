@@ -56,7 +56,7 @@ ShareProgress WithoutLaterEpochs(ShareProgress progress, const std::vector<Epoch
 absl::StatusOr<ShareProgresses> CollectShareProgress(const GroupCoordinator& groups,
                                                      const std::string& group,
                                                      const WantedSharePartitions& wanted) {
-  ASSIGN_OR_RETURN(const StoredShareStates* const states, groups.ShareStatesOf(group));
+  ASSIGN_OR_RETURN(const StoredShareStates* const states, groups.shares().StatesOf(group));
   ShareProgresses found;
   if (states == nullptr) return found;
   const auto add = [&](const TopicIdPartition& partition, const StoredShareState& stored) {

@@ -57,9 +57,11 @@ void HandleShareGroupDescribe(RequestPtr request) {
   if (const absl::Status enabled = CheckShareGroupsEnabled(*request); !enabled.ok()) {
     return RejectShareGroupDescribe(*request, enabled);
   }
+  const auto describe = [](const GroupCoordinator& groups, const std::string& group) {
+    return groups.shares().Describe(group);
+  };
   DescribeAssignedGroups<kafka::ShareGroupDescribeRequest, ShareGroupDescribeResponse>(
-      request, &GroupCoordinator::DescribeShare, TopicsOfShareGroup, FillShareGroup,
-      FillShareMember);
+      request, describe, TopicsOfShareGroup, FillShareGroup, FillShareMember);
 }
 
 }  // namespace garam

@@ -52,7 +52,7 @@ absl::StatusOr<ShareHeartbeatOutcome> WithUnownedPartitions(const GroupCoordinat
                                                             ShareHeartbeatResult result) {
   ShareHeartbeatOutcome outcome{std::move(result)};
   if (!outcome.result.assignment) return outcome;
-  ASSIGN_OR_RETURN(const StoredShareStates* const states, groups.ShareStatesOf(group));
+  ASSIGN_OR_RETURN(const StoredShareStates* const states, groups.shares().StatesOf(group));
   if (states == nullptr) return outcome;
   for (const auto& [topic, indexes] : *outcome.result.assignment) {
     for (const int32_t index : indexes) {
@@ -70,12 +70,13 @@ void SendShareHeartbeat(const RequestPtr& request, const std::string& group,
                         ShareHeartbeat heartbeat) {
   auto call = [group, heartbeat = std::move(heartbeat)](GroupCoordinator& groups,
                                                         DoneWith<ShareHeartbeatOutcome> done) {
-    groups.Heartbeat(group, heartbeat,
-                     [&groups, group,
-                      done = std::move(done)](absl::StatusOr<ShareHeartbeatResult> result) mutable {
-                       if (!result.ok()) return std::move(done)(result.status());
-                       std::move(done)(WithUnownedPartitions(groups, group, *std::move(result)));
-                     });
+    groups.shares().Heartbeat(
+        group, heartbeat,
+        [&groups, group,
+         done = std::move(done)](absl::StatusOr<ShareHeartbeatResult> result) mutable {
+          if (!result.ok()) return std::move(done)(result.status());
+          std::move(done)(WithUnownedPartitions(groups, group, *std::move(result)));
+        });
   };
   CallCoordinator<ShareHeartbeatOutcome>(
       *request, group, std::move(call),

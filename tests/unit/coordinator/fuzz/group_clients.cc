@@ -283,7 +283,7 @@ void GroupClients::HeartbeatAsShare(Client& client) {
     if (MustRejoin(result.status())) client.epoch = 0;
     if (result.ok()) client.epoch = std::max(result->epoch, 0);
   };
-  coordinator_.Heartbeat(client.group, request, std::move(done));
+  coordinator_.shares().Heartbeat(client.group, request, std::move(done));
 }
 
 void GroupClients::UseShareStates(const Client& client) {
@@ -331,7 +331,7 @@ void GroupClients::Administer(const Client& client) {
       host_.Complete(host_.Begin("ConsumerGroupDescribe", group),
                      coordinator_.DescribeConsumers(group).status());
       host_.Complete(host_.Begin("ShareGroupDescribe", group),
-                     coordinator_.DescribeShare(group).status());
+                     coordinator_.shares().Describe(group).status());
       return host_.Complete(host_.Begin("StreamsGroupDescribe", group),
                             coordinator_.DescribeStreams(group).status());
     default:

@@ -160,7 +160,8 @@ class GroupRun {
     EXPECT_EQ(TextOf(coordinator_.DescribeConsumers(group)),
               TextOf(loaded.DescribeConsumers(group)));
     EXPECT_EQ(TextOf(coordinator_.DescribeStreams(group)), TextOf(loaded.DescribeStreams(group)));
-    EXPECT_EQ(TextOf(coordinator_.DescribeShare(group)), TextOf(loaded.DescribeShare(group)));
+    EXPECT_EQ(TextOf(coordinator_.shares().Describe(group)),
+              TextOf(loaded.shares().Describe(group)));
     // A classic group is stored only when it becomes stable or empty, and is not loaded again when
     // that fails.
     const GroupDescription classic = coordinator_.Describe(group).value();
@@ -184,7 +185,7 @@ class GroupRun {
       host_.Settle();
       coordinator_.Expire();
       for (const std::string& group : Listed(coordinator_)) {
-        if (!coordinator_.DescribeShare(group).ok()) continue;
+        if (!coordinator_.shares().Describe(group).ok()) continue;
         coordinator_.DeleteGroup(group, [](const absl::Status&) {});
       }
     }

@@ -27,7 +27,7 @@ void ShareLeaders::Step(const SharePartitionKey& key) {
 
 void ShareLeaders::Load(Leader& leader, const SharePartitionKey& key, ShareOwner owner) {
   const size_t id = host_.Begin("LoadShareState", absl::StrCat(key.group, " ", owner.attempt));
-  coordinator_.LoadShareState(
+  coordinator_.shares().LoadState(
       key, owner, [this, &leader, key, owner, id](const absl::StatusOr<ShareState>& state) {
         host_.Complete(id, state.status());
         if (!state.ok()) return;
@@ -45,7 +45,7 @@ void ShareLeaders::Store(Leader& leader, const Leader& sent) {
   const Offset start(++writes_);
   const size_t id =
       host_.Begin("StoreShareState", absl::StrCat(sent.key.group, " ", sent.owner.attempt));
-  coordinator_.StoreShareState(
+  coordinator_.shares().StoreState(
       sent.key, sent.owner, sent.sequence,
       {start, {{start + 1, start + 2, DeliveryState::kAcknowledged, 1}}},
       [this, &leader, sent, is_latest, start, id](const absl::Status& status) {
@@ -60,7 +60,7 @@ void ShareLeaders::Store(Leader& leader, const Leader& sent) {
 
 void ShareLeaders::Reset(const SharePartitionKey& key) {
   const Offset start(++writes_);
-  coordinator_.AlterShareOffsets(
+  coordinator_.shares().AlterOffsets(
       key.group, {{{key.topic_id, key.partition}, ShareStart{start}}},
       [this, key, start,
        id = host_.Begin("AlterShareGroupOffsets", key.group)](const absl::Status& status) {
@@ -70,7 +70,7 @@ void ShareLeaders::Reset(const SharePartitionKey& key) {
 }
 
 void ShareLeaders::Delete(const SharePartitionKey& key) {
-  coordinator_.DeleteShareOffsets(
+  coordinator_.shares().DeleteOffsets(
       key.group, {key.topic_id},
       [this, key, id = host_.Begin("DeleteShareGroupOffsets", key.group)](const auto& statuses) {
         host_.Complete(id, statuses.status());

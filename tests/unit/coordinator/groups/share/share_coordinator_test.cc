@@ -16,7 +16,7 @@ class ShareMembershipTest : public ShareGroupFixture {
   TopicPartitions Partitions(std::vector<int32_t> partitions) const {
     return {{topics_.IdOf("t"), std::move(partitions)}};
   }
-  DescribedShareGroup Described() const { return coordinator_->DescribeShare("g").value(); }
+  DescribedShareGroup Described() const { return coordinator_->shares().Describe("g").value(); }
 
   MemoryBudget budget_{20'000};
 };
@@ -128,7 +128,7 @@ TEST_F(ShareMembershipTest, NoOtherGroupBecomesAShareGroup) {
   EXPECT_THAT(JoinShare("a"), FailsWith(Errc::kGroupNotFound));
   EXPECT_THAT(Await(BeginReset(0, 5)), FailsWith(Errc::kGroupNotFound));
   EXPECT_THAT(DeleteStates(), FailsWith(Errc::kGroupNotFound));
-  EXPECT_THAT(coordinator_->DescribeShare("g"), FailsWith(Errc::kGroupNotFound));
+  EXPECT_THAT(coordinator_->shares().Describe("g"), FailsWith(Errc::kGroupNotFound));
   EXPECT_EQ(OffsetOf(), 5);
 }
 

@@ -36,7 +36,7 @@ class ShareGroupFixture : public GroupTest {
   Pending<absl::StatusOr<ShareHeartbeatResult>> BeginHeartbeat(const ShareHeartbeat& request,
                                                                const std::string& group = "g") {
     return Begin<absl::StatusOr<ShareHeartbeatResult>>(
-        [&](auto done) { coordinator_->Heartbeat(group, request, std::move(done)); });
+        [&](auto done) { coordinator_->shares().Heartbeat(group, request, std::move(done)); });
   }
   static ShareHeartbeat Joining(const std::string& member,
                                 std::vector<std::string> topics = {"t"}) {
@@ -55,14 +55,14 @@ class ShareGroupFixture : public GroupTest {
   }
   Pending<absl::Status> BeginReset(int32_t partition, int64_t start, Term epoch = Term(0)) {
     return Begin<absl::Status>([&](auto done) {
-      coordinator_->AlterShareOffsets(
+      coordinator_->shares().AlterOffsets(
           "g", {{{topics_.IdOf("t"), partition}, ShareStart{Offset(start), epoch}}},
           std::move(done));
     });
   }
   absl::StatusOr<std::vector<absl::Status>> DeleteStates() {
     return Await(Begin<absl::StatusOr<std::vector<absl::Status>>>([&](auto done) {
-      coordinator_->DeleteShareOffsets("g", {topics_.IdOf("t")}, std::move(done));
+      coordinator_->shares().DeleteOffsets("g", {topics_.IdOf("t")}, std::move(done));
     }));
   }
   absl::Status DeleteShareGroup() {

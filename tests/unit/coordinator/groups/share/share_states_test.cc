@@ -27,7 +27,7 @@ class ShareStatesTest : public ShareGroupFixture {
  protected:
   Pending<absl::StatusOr<ShareState>> BeginLoad(ShareOwner owner, int32_t partition = 0) {
     return Begin<absl::StatusOr<ShareState>>([&](auto done) {
-      coordinator_->LoadShareState({"g", topic_, partition}, owner, std::move(done));
+      coordinator_->shares().LoadState({"g", topic_, partition}, owner, std::move(done));
     });
   }
   absl::StatusOr<ShareState> Load(ShareOwner owner, int32_t partition = 0) {
@@ -35,8 +35,8 @@ class ShareStatesTest : public ShareGroupFixture {
   }
   Pending<absl::Status> BeginStore(ShareOwner owner, int64_t sequence, ShareState state) {
     return Begin<absl::Status>([&](auto done) {
-      coordinator_->StoreShareState({"g", topic_, 0}, owner, sequence, std::move(state),
-                                    std::move(done));
+      coordinator_->shares().StoreState({"g", topic_, 0}, owner, sequence, std::move(state),
+                                        std::move(done));
     });
   }
   absl::Status Store(ShareOwner owner, int64_t sequence, int64_t start) {
@@ -245,9 +245,9 @@ TEST_F(ShareStatesTest, AResetRefersToTheCurrentLog) {
 
 TEST_F(ShareStatesTest, AResetWithoutAnEpochIsNotOlderThanTheLastRecovery) {
   Prepare();
-  coordinator_->AlterShareOffsets("g",
-                                  {{{topic_, 0}, ShareStart{Offset(50), Term(0), Term(100'001)}}},
-                                  [](const absl::Status&) {});
+  coordinator_->shares().AlterOffsets(
+      "g", {{{topic_, 0}, ShareStart{Offset(50), Term(0), Term(100'001)}}},
+      [](const absl::Status&) {});
   EXPECT_THAT(Load({Term(100'002), 1}).value().epochs,
               ElementsAre(EpochStart{Term(0)}, EpochStart{Term(100'001)}));
 }

@@ -80,8 +80,8 @@ TEST_F(ShareGroupHandlersTest, TheLagLeavesOutFinishedRecordsAndIsNeverNegative)
   const ShareState state{Offset(6),
                          {{Offset(7), Offset(8), DeliveryState::kAcknowledged, 1},
                           {Offset(9), Offset(9), DeliveryState::kArchiving, 1}}};
-  groups_.LoadShareState(key, {Term(3), 1}, [](const auto&) {});
-  groups_.StoreShareState(key, {Term(3), 1}, 1, state, [](const auto&) {});
+  groups_.shares().LoadState(key, {Term(3), 1}, [](const auto&) {});
+  groups_.shares().StoreState(key, {Term(3), 1}, 1, state, [](const auto&) {});
   Settle();
   broker_.share_backend.end_offsets = {{{"t", 0}, Offset(20)}, {{"t", 1}, Offset(2)}};
   const auto partitions = DescribeAllOffsets().topics.at(0).partitions;
