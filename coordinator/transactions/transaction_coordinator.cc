@@ -10,13 +10,6 @@
 namespace garam {
 namespace {
 
-// The memory overhead of an id and of a partition in addition to its name, mostly map nodes.
-constexpr size_t kTransactionalIdBytes = 200;
-constexpr size_t kTransactionPartitionBytes = 80;
-// New ids and large transactions must leave an eighth of the memory free for active clients.
-constexpr size_t kReservedMemoryDivisor = 8;
-constexpr size_t kLargeTransactionBytes = 64 << 10;
-
 TransactionMarker MarkerOf(const TransactionState& state, int32_t coordinator_epoch) {
   const bool raises_epoch = state.client_version >= kVersionWithNewEpochs;
   return {.producer_id = state.producer.id,
@@ -25,18 +18,6 @@ TransactionMarker MarkerOf(const TransactionState& state, int32_t coordinator_ep
           .result = state.result(),
           .raises_epoch = raises_epoch,
           .decision_offset = raises_epoch ? Offset(-1) : state.logged_at};
-}
-
-// `before` is the id's last applied state, or null. Compaction may have removed an abort below
-// `contiguous_from`.
-Offset NoAbortAfter(const TransactionState* before, const TransactionState& state,
-                    Offset contiguous_from) {
-  const bool follows = before != nullptr && before->logged_at >= contiguous_from;
-  const bool is_new_epoch =
-      state.previous_producer_id == -1 || (follows && before->producer != state.producer);
-  if (state.status == TransactionStatus::kEmpty && is_new_epoch) return Offset(-1);
-  return follows && state.status != TransactionStatus::kPrepareAbort ? before->no_abort_after
-                                                                     : state.logged_at;
 }
 
 // The maximum number of waiting requests per transactional id.
@@ -52,15 +33,6 @@ absl::Status NotTheCoordinator() {
       Errc::kNotCoordinator,
       "this broker does not coordinate the transactional id; find the coordinator again");
 }
-
-template <class Partitions>
-size_t BytesOf(const Partitions& partitions) {
-  size_t bytes = 0;
-  for (const auto& [topic, index] : partitions) bytes += kTransactionPartitionBytes + topic.size();
-  return bytes;
-}
-
-size_t BytesOfId(const std::string& id) { return kTransactionalIdBytes + id.size(); }
 
 // Whether a partition that returned `status` for a marker needs no retry. A partition that has seen
 // a newer producer epoch has already ended the transaction.
@@ -80,59 +52,25 @@ auto TransactionCoordinator::WhileLeading(Call call) {
       });
 }
 
+TransactionCoordinator::TransactionCoordinator(Env env)
+    : env_(std::move(env)),
+      store_({.ids_max = env_.limits.ids_max,
+              .memory = env_.memory,
+              .id_memory = env_.id_memory,
+              .leader_epoch_of = env_.leader_epoch_of,
+              .may_have_lost_since = env_.may_have_lost_since}) {}
+
 absl::Status TransactionCoordinator::Apply(const KeyedRecord& record) {
-  ASSIGN_OR_RETURN(const std::optional<std::string> id, ParseTransactionKey(record.key));
-  if (!id) return absl::OkStatus();
-  if (record.offset != applied_end_) contiguous_from_ = record.offset;
-  std::optional<TransactionState> state;
-  if (record.value) {
-    ASSIGN_OR_RETURN(state, ParseTransactionState(*record.value));
-    state->logged_at = record.offset;
-    state->no_abort_after = NoAbortAfter(Find(*id), *state, contiguous_from_);
-  }
-  applied_end_ = record.offset + 1;
-  NoteLeaderEpochs(*id, state ? &*state : nullptr);
-  if (const auto before = states_.find(*id); before != states_.end()) {
-    id_bytes_ -= BytesOfId(*id);
-    partition_bytes_ -= BytesOf(before->second.partitions);
-    states_.erase(before);
-  }
-  if (state) {
-    id_bytes_ += BytesOfId(*id);
-    partition_bytes_ += BytesOf(state->partitions);
-    states_.emplace(*id, *std::move(state));
-  }
-  Charge();
-  if (leads_) OnStateCommitted(*id);
+  ASSIGN_OR_RETURN(const std::optional<std::string> id, store_.Apply(record));
+  if (id && leads_) OnStateCommitted(*id);
   return absl::OkStatus();
-}
-
-void TransactionCoordinator::Clear() {
-  states_.clear();
-  leader_epochs_.clear();
-  id_bytes_ = partition_bytes_ = 0;
-  Charge();
-}
-
-// The log may hold more ids than this broker would have admitted: other leaders admitted them, or
-// the budget was larger then. That excess is not charged, or it would stop every other client.
-void TransactionCoordinator::Charge() {
-  size_t ids = id_bytes_;
-  if (env_.id_memory != nullptr) {
-    ids = std::min(ids, id_charge_.bytes() + env_.id_memory->free_bytes());
-    id_charge_ = env_.id_memory->ChargeAnyway(ids, std::move(id_charge_));
-  }
-  if (env_.memory == nullptr) return;
-  charge_ = env_.memory->ChargeAnyway(ids + partition_bytes_, std::move(charge_));
 }
 
 void TransactionCoordinator::Lead() {
   if (std::exchange(leads_, true)) return;
   ++leadership_;
-  for (const auto& [id, state] : states_) {
-    NoteLeaderEpochs(id, &state);  // A starting broker may not have known them yet.
-    OnStateCommitted(id);
-  }
+  store_.RefreshLeaderEpochs();
+  for (const auto& [id, state] : store_.states()) OnStateCommitted(id);
 }
 
 void TransactionCoordinator::Resign() {
@@ -167,7 +105,7 @@ void TransactionCoordinator::Expire() {
     // id's full state after the tombstone.
     if (!tombstones.empty()) env_.append(std::exchange(tombstones, {}), [](const absl::Status&) {});
   };
-  for (const auto& [id, state] : states_) {
+  for (const auto& [id, state] : store_.states()) {
     const bool open = state.ending() || state.status == TransactionStatus::kOngoing;
     if (open || pending_.contains(id) || now_ms - state.updated_ms < expiration_ms) continue;
     tombstones.push_back(TransactionTombstone(id));
@@ -188,7 +126,7 @@ void TransactionCoordinator::InitProducer(const std::string& id, int32_t timeout
       id,
       [this, id, timeout_ms, expected](const TransactionState* state,
                                        const TransactionContext& context) -> TransactionPlan {
-        if (state == nullptr) RETURN_IF_ERROR(CheckNewId(id));
+        if (state == nullptr) RETURN_IF_ERROR(store_.CheckNewId(id));
         return PlanInit(state, timeout_ms, expected, context);
       },
       std::move(done));
@@ -204,8 +142,7 @@ void TransactionCoordinator::AddPartitions(const std::string& id, const Producer
         TransactionPlan plan = PlanAdd(state, producer, partitions, client_version,
                                        env_.limits.partitions_max, context);
         if (!plan.ok() || !plan->next) return plan;
-        const bool large = BytesOf(plan->next->partitions) > kLargeTransactionBytes;
-        RETURN_IF_ERROR(CheckMemory(BytesOf(partitions), /*leaves_reserve=*/large));
+        RETURN_IF_ERROR(store_.CheckNewPartitions(partitions, *plan->next));
         return plan;
       },
       [done = std::move(done)](const absl::StatusOr<ProducerIdentity>& result) mutable {
@@ -217,7 +154,7 @@ absl::StatusOr<std::vector<absl::Status>> TransactionCoordinator::Verify(
     const std::string& id, const ProducerIdentity& producer,
     const std::vector<TopicPartition>& partitions) const {
   RETURN_IF_ERROR(CheckRequest(id));
-  const TransactionState* const state = Find(id);
+  const TransactionState* const state = store_.Find(id);
   if (!MayBeOutdated(state)) return VerifyPartitions(state, producer, partitions);
   const TransactionState fenced = WithProducerFenced(*state);
   return VerifyPartitions(&fenced, producer, partitions);
@@ -245,7 +182,7 @@ void TransactionCoordinator::End(const std::string& id, const ProducerIdentity& 
         TransactionPlan plan = PlanEnd(state, producer, result, client_version, context);
         const bool commits =
             plan.ok() && plan->next && plan->next->status == TransactionStatus::kPrepareCommit;
-        if (!commits || !MayHaveLostRecords(id)) return plan;
+        if (!commits || !store_.MayHaveLostRecords(id)) return plan;
         return MakeError(Errc::kTransactionAbortable,
                          "a partition may have lost a part of the transaction; abort it");
       },
@@ -255,30 +192,25 @@ void TransactionCoordinator::End(const std::string& id, const ProducerIdentity& 
 absl::StatusOr<const TransactionState*> TransactionCoordinator::Describe(
     const std::string& id) const {
   RETURN_IF_ERROR(CheckRequest(id));
-  if (const TransactionState* const state = Find(id)) return state;
+  if (const TransactionState* const state = store_.Find(id)) return state;
   return MakeError(Errc::kTransactionalIdNotFound, "the transactional id does not exist");
 }
 
 absl::StatusOr<const TransactionCoordinator::States*> TransactionCoordinator::List() const {
   if (!leads_) return NotTheCoordinator();
-  return &states_;
+  return &store_.states();
 }
 
 TransactionCoordinator::Unfinished TransactionCoordinator::CountUnfinished() const {
   Unfinished found;
   for (const auto& [id, pending] : pending_) {
-    const TransactionState* const state = Find(id);
+    const TransactionState* const state = store_.Find(id);
     if (state == nullptr) continue;
     if (state->status != TransactionStatus::kOngoing && !state->ending()) continue;
     ++found.count;
     found.oldest_ms = std::min(found.oldest_ms, state->started_ms);
   }
   return found;
-}
-
-const TransactionState* TransactionCoordinator::Find(const std::string& id) const {
-  const auto found = states_.find(id);
-  return found == states_.end() ? nullptr : &found->second;
 }
 
 TransactionCoordinator::PendingState* TransactionCoordinator::FindPending(
@@ -294,28 +226,6 @@ TransactionCoordinator::PendingState& TransactionCoordinator::FindOrAddPending(
   return *pending;
 }
 
-absl::Status TransactionCoordinator::CheckNewId(const std::string& id) const {
-  if (states_.size() >= env_.limits.ids_max) {
-    return MakeError(Errc::kPolicyViolation,
-                     "the number of transactional ids has reached garam.transactional.ids.max");
-  }
-  if (env_.id_memory != nullptr && !env_.id_memory->Fits(BytesOfId(id))) {
-    return MakeError(Errc::kPolicyViolation,
-                     "the broker has no more memory for transactional ids: lower "
-                     "transactional.id.expiration.ms, or raise garam.memory.budget.bytes");
-  }
-  return CheckMemory(BytesOfId(id), /*leaves_reserve=*/true);
-}
-
-absl::Status TransactionCoordinator::CheckMemory(size_t bytes, bool leaves_reserve) const {
-  if (env_.memory == nullptr) return absl::OkStatus();
-  if (leaves_reserve) bytes += env_.memory->bytes_max() / kReservedMemoryDivisor;
-  if (env_.memory->Fits(bytes)) return absl::OkStatus();
-  return MakeError(Errc::kPolicyViolation,
-                   "the broker has no more memory for transactions: raise "
-                   "garam.memory.budget.bytes");
-}
-
 absl::Status TransactionCoordinator::CheckRequest(const std::string& id) const {
   if (id.empty()) return InvalidRequest("the transactional id is empty");
   return leads_ ? absl::OkStatus() : NotTheCoordinator();
@@ -325,40 +235,6 @@ absl::Status TransactionCoordinator::CheckRequest(const std::string& id) const {
 bool TransactionCoordinator::MayBeOutdated(const TransactionState* state) const {
   return state != nullptr && state->logged_at >= Offset(0) &&
          env_.may_lack_records_after(state->logged_at);
-}
-
-// `state` is about to replace the id's committed state. Known epochs of the same transaction stay.
-void TransactionCoordinator::NoteLeaderEpochs(const std::string& id,
-                                              const TransactionState* state) {
-  if (state == nullptr || state->status != TransactionStatus::kOngoing) {
-    leader_epochs_.erase(id);
-    return;
-  }
-  std::vector<Term>& epochs = leader_epochs_[id];
-  std::vector<Term> known = std::exchange(epochs, {});
-  const TransactionState& before = known.empty() ? *state : states_.at(id);
-  if (before.started_ms != state->started_ms) known.clear();
-  auto old = before.partitions.begin();
-  auto old_epoch = known.begin();
-  for (const TopicPartition& partition : state->partitions) {
-    Term epoch(0);
-    if (old_epoch != known.end() && *old == partition) {
-      epoch = *old_epoch++;
-      ++old;
-    }
-    epochs.push_back(epoch == Term(0) ? env_.leader_epoch_of(partition) : epoch);
-  }
-}
-
-// Whether a partition of the ongoing transaction may have lost records since it was added.
-bool TransactionCoordinator::MayHaveLostRecords(const std::string& id) const {
-  const auto found = leader_epochs_.find(id);
-  if (found == leader_epochs_.end()) return false;
-  auto epoch = found->second.begin();
-  for (const TopicPartition& partition : states_.at(id).partitions) {
-    if (env_.may_have_lost_since(partition, *epoch++)) return true;
-  }
-  return false;
 }
 
 TransactionPlan TransactionCoordinator::PlanOf(const Request& request,
@@ -384,7 +260,7 @@ void TransactionCoordinator::Process(Request request) {
   const PendingState* const pending = FindPending(request.id);
   const bool appending = pending != nullptr && pending->appends_in_flight > 0;
   if (appending && pending->outcome_unknown) return Wait(std::move(request));
-  const TransactionState* const state = appending ? &*pending->planned : Find(request.id);
+  const TransactionState* const state = appending ? &*pending->planned : store_.Find(request.id);
   TransactionPlan plan = PlanOf(request, state);
   if (plan.ok() && plan->needs_producer_id) return ProcessWithProducerId(std::move(request));
   if (plan.ok() && plan->next) {
@@ -472,7 +348,7 @@ void TransactionCoordinator::OnAppendSettled(const std::string& id) {
 
 // Starts or stops the timeout and the markers according to the id's committed state.
 void TransactionCoordinator::OnStateCommitted(const std::string& id) {
-  const TransactionState* const state = Find(id);
+  const TransactionState* const state = store_.Find(id);
   const bool ongoing = state != nullptr && state->status == TransactionStatus::kOngoing;
   const bool ending = state != nullptr && state->ending();
   if (!ongoing && !ending && FindPending(id) == nullptr) return;
@@ -499,7 +375,7 @@ void TransactionCoordinator::SendMarkers(const std::string& id) {
   markers.retry_at.reset();
   if (markers.remaining.empty()) return Complete(id);
   markers.attempt = ++last_attempt_;
-  const TransactionState* const state = Find(id);
+  const TransactionState* const state = store_.Find(id);
   GARAM_CHECK(state != nullptr && state->ending(), "markers need a committed decision");
   TransactionMarker marker = MarkerOf(*state, env_.epoch());
   if (!marker.raises_epoch && !MayBeOutdated(state)) marker.no_abort_after = state->no_abort_after;
@@ -540,7 +416,7 @@ void TransactionCoordinator::Complete(const std::string& id) {
     UpdateDeadline(id);
   };
   if (FindPending(id)->outcome_unknown) return retry_later();
-  const TransactionState& ending = *Find(id);
+  const TransactionState& ending = *store_.Find(id);
   PlannedTransaction plan;
   plan.next =
       Completed(MayBeOutdated(&ending) ? WithProducerFenced(ending) : ending, env_.now().wall_ms);
@@ -562,7 +438,7 @@ void TransactionCoordinator::ReportCompleted(TransactionResult result, int64_t s
 }
 
 void TransactionCoordinator::AbortTimedOut(const std::string& id) {
-  const TransactionState* const open = Find(id);
+  const TransactionState* const open = store_.Find(id);
   GARAM_CHECK(open != nullptr && open->status == TransactionStatus::kOngoing);
   Request request;
   request.id = id;

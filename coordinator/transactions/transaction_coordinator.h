@@ -1,8 +1,8 @@
 // The coordinator of the transactional ids that hash to one partition of __transaction_state.
 //
-// Every replica applies committed records continuously, so a new leader serves requests at once.
-// The coordinator plans a request's state change (transaction_rules.h), appends it to the log, and
-// responds when it is committed. See docs/design/transactions.md.
+// Every replica applies committed records to a TransactionStore. The leader plans a request's state
+// change (transaction_rules.h), appends it to the log, and responds when it is committed. See
+// docs/design/transactions.md.
 //
 // Markers are sent only for a decision that is committed in the log. The current leader sends them,
 // whichever coordinator made the decision, and retries until every partition has one. A crash
@@ -38,6 +38,7 @@
 #include "common/types/transaction_join.h"
 #include "coordinator/transactions/transaction_limits.h"
 #include "coordinator/transactions/transaction_rules.h"
+#include "coordinator/transactions/transaction_store.h"
 
 namespace garam {
 
@@ -47,8 +48,7 @@ class TransactionCoordinator final : public HostedCoordinator {
   using ProducerDone = absl::AnyInvocable<void(absl::StatusOr<ProducerIdentity>) &&>;
   using IdDone = absl::AnyInvocable<void(absl::StatusOr<int64_t>) &&>;
   using MarkersDone = absl::AnyInvocable<void(std::vector<absl::Status>) &&>;
-  // Ordered, so that the same log and requests lead to the same calls in the same order.
-  using States = std::map<std::string, TransactionState>;
+  using States = TransactionStore::States;
 
   struct Env {
     TransactionalIdLimits limits;
@@ -87,11 +87,11 @@ class TransactionCoordinator final : public HostedCoordinator {
     int64_t oldest_ms = INT64_MAX;  // Wall-clock start time of the oldest one.
   };
 
-  explicit TransactionCoordinator(Env env) : env_(std::move(env)) {}
+  explicit TransactionCoordinator(Env env);
 
   // HostedCoordinator. Expire removes transactional ids that have been unused for `id_expiration`.
   absl::Status Apply(const KeyedRecord& record) override;
-  void Clear() override;
+  void Clear() override { store_.Clear(); }
   void Lead() override;
   void Resign() override;
   void Tick() override;
@@ -161,16 +161,9 @@ class TransactionCoordinator final : public HostedCoordinator {
   };
 
   absl::Status CheckRequest(const std::string& id) const;
-  const TransactionState* Find(const std::string& id) const;
   PendingState* FindPending(const std::string& id) const;
   PendingState& FindOrAddPending(const std::string& id);
-  // kPolicyViolation.
-  absl::Status CheckNewId(const std::string& id) const;
-  absl::Status CheckMemory(size_t bytes, bool leaves_reserve) const;
-  void Charge();
   bool MayBeOutdated(const TransactionState* state) const;
-  void NoteLeaderEpochs(const std::string& id, const TransactionState* state);
-  bool MayHaveLostRecords(const std::string& id) const;
   TransactionPlan PlanOf(const Request& request, const TransactionState* state) const;
 
   void Submit(const std::string& id, Plan plan, ProducerDone done);
@@ -196,17 +189,7 @@ class TransactionCoordinator final : public HostedCoordinator {
   auto WhileLeading(Call call);
 
   const Env env_;
-  States states_;
-  // For each ongoing transaction, the leader epochs that its partitions had when they were added,
-  // in the order of TransactionState::partitions. Followers keep them too.
-  std::map<std::string, std::vector<Term>> leader_epochs_;
-  // The records in [contiguous_from_, applied_end_) were all applied: compaction had removed none.
-  Offset contiguous_from_{0};
-  Offset applied_end_{0};
-  size_t id_bytes_ = 0;
-  size_t partition_bytes_ = 0;
-  MemoryBudget::Charge id_charge_;  // Against env_.id_memory.
-  MemoryBudget::Charge charge_;     // Against env_.memory.
+  TransactionStore store_;
   bool leads_ = false;
   uint64_t leadership_ = 0;    // Incremented by Lead and Resign, to detect stale callbacks.
   uint64_t last_attempt_ = 0;  // Numbers the attempts to send markers.
