@@ -1,12 +1,10 @@
 #include "coordinator/metadata/image/metadata_image.h"
 
 #include <algorithm>
-#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
-#include "common/check.h"
 #include "common/status.h"
 #include "coordinator/metadata/image/cluster_level.h"
 #include "coordinator/metadata/image/metadata_codec.h"
@@ -15,13 +13,6 @@
 
 namespace garam {
 namespace {
-
-// Metrics of topics whose names differ in '.' and '_' only would clash.
-std::string Folded(std::string_view name) {
-  std::string folded(name);
-  std::replace(folded.begin(), folded.end(), '.', '_');
-  return folded;
-}
 
 // A move may leave the partition with an odd number of replicas, or with one on the witness's
 // broker.
@@ -57,35 +48,11 @@ absl::Status CheckPartitions(const std::vector<PartitionImage>& partitions,
 
 }  // namespace
 
-bool AreReplicas(const std::vector<ReplicaImage>& replicas) {
-  std::set<NodeId> nodes;
-  for (const ReplicaImage& replica : replicas) nodes.insert(replica.node);
-  return !nodes.empty() && nodes.size() == replicas.size();
-}
-
-const ReplicaImage* PartitionImage::Find(NodeId node, Incarnation incarnation) const {
-  for (const std::vector<ReplicaImage>* some : {&replicas, &target, &leaving}) {
-    for (const ReplicaImage& replica : *some) {
-      if (replica.node == node && replica.incarnation == incarnation) return &replica;
-    }
-  }
-  return nullptr;
-}
-
-const PartitionImage* TopicImage::Find(int32_t partition) const {
-  const bool there = partition >= 0 && static_cast<size_t>(partition) < partitions.size();
-  return there ? &partitions[static_cast<size_t>(partition)] : nullptr;
-}
-
 const BrokerEndpoint& BrokerImage::EndpointFor(std::string_view listener) const {
   for (const BrokerEndpoint& endpoint : endpoints) {
     if (endpoint.listener == listener) return endpoint;
   }
   return endpoints.front();
-}
-
-bool IsInternalTopic(std::string_view name) {
-  return name == kOffsetsTopic || name == kTransactionsTopic;
 }
 
 std::shared_ptr<const MetadataImage> MetadataImage::Empty() {
@@ -276,7 +243,7 @@ void MetadataImage::Replace(NodeId node, Incarnation incarnation, Applied& appli
   });
   for (TopicImage& topic : changed) {
     applied.changed_topics.push_back(topic.id);
-    AddTopic(std::make_shared<const TopicImage>(std::move(topic)));
+    topics_.Put(std::move(topic));
   }
 }
 
@@ -335,12 +302,12 @@ absl::Status MetadataImage::Create(const metadata::CreateTopic& command) {
     return MakeError(Errc::kTopicExists, absl::StrCat("Topic '", topic.name, "' already exists."));
   }
   RETURN_IF_ERROR(CheckNew(topic.partitions));
-  AddTopic(std::make_shared<const TopicImage>(std::move(topic)));
+  topics_.Put(std::move(topic));
   return absl::OkStatus();
 }
 
 absl::Status MetadataImage::CheckNew(const std::vector<PartitionImage>& partitions) const {
-  RETURN_IF_ERROR(CheckPartitions(partitions, next_group_));
+  RETURN_IF_ERROR(CheckPartitions(partitions, next_group()));
   for (const PartitionImage& partition : partitions) {
     for (const ReplicaImage& replica : partition.replicas) {
       const BrokerImage* broker = FindBroker(replica.node);
@@ -360,7 +327,7 @@ absl::Status MetadataImage::Change(const metadata::AlterTopic& command, Applied&
   }
   TopicImage topic = *known;
   topic.configs = FromProto(command.configs());
-  AddTopic(std::make_shared<const TopicImage>(std::move(topic)));
+  topics_.Put(std::move(topic));
   applied.changed_topics.push_back(id);
   return absl::OkStatus();
 }
@@ -375,7 +342,7 @@ absl::Status MetadataImage::Change(const metadata::AddPartitions& command, Appli
   RETURN_IF_ERROR(CheckNew(added));
   TopicImage topic = *known;
   topic.partitions.insert(topic.partitions.end(), added.begin(), added.end());
-  AddTopic(std::make_shared<const TopicImage>(std::move(topic)));
+  topics_.Put(std::move(topic));
   applied.changed_topics.push_back(id);
   return absl::OkStatus();
 }
@@ -413,75 +380,12 @@ void MetadataImage::Change(const metadata::SetResourceConfigs& command) {
       set.empty() ? configs.Erase(command.name()) : configs.Set(command.name(), std::move(set));
 }
 
-bool MetadataImage::IsNew(const TopicImage& topic) const {
-  if (FindColliding(topic.name) != nullptr || FindTopic(topic.id) != nullptr) return false;
-  std::set<RaftGroupId> groups;
-  return std::all_of(
-      topic.partitions.begin(), topic.partitions.end(), [&](const PartitionImage& partition) {
-        return FindGroup(partition.group) == nullptr && groups.insert(partition.group).second;
-      });
-}
-
-// Replaces the topic of the same id, if there is one. A partition never changes its group.
-void MetadataImage::AddTopic(std::shared_ptr<const TopicImage> topic) {
-  const std::shared_ptr<const TopicImage> before = FindTopic(topic->id);
-  auto places = std::make_shared<std::vector<GroupPlace>>();
-  places->reserve(topic->partitions.size());
-  for (size_t i = 0; i < topic->partitions.size(); ++i) {
-    const auto index = static_cast<int32_t>(i);
-    places->push_back({.topic = topic, .partition = index});
-    const PartitionImage& partition = topic->partitions[i];
-    const PartitionImage* replaced = before == nullptr ? nullptr : before->Find(index);
-    if (replaced != nullptr && *replaced == partition) continue;
-    if (replaced != nullptr) {
-      GARAM_CHECK(replaced->group == partition.group, "{}-{}", topic->name, i);
-      Count(*replaced, -1);
-    } else {
-      groups_ = groups_.Set(partition.group, {topic->id, i});
-      next_group_ = std::max(next_group_, partition.group + 1);
-    }
-    Count(partition, 1);
-  }
-  topics_by_name_ = topics_by_name_.Set(topic->name, topic);
-  topics_by_folded_name_ = topics_by_folded_name_.Set(Folded(topic->name), topic);
-  const TopicId id = topic->id;
-  topics_by_id_ = topics_by_id_.Set(id, {std::move(topic), std::move(places)});
-  GARAM_CHECK(topics_by_name_.size() == topics_by_id_.size());
-}
-
-void MetadataImage::Count(const PartitionImage& partition, int64_t sign) {
-  const std::vector<ReplicaImage>& replicas = partition.destination();
-  const bool even = replicas.size() % 2 == 0;
-  const bool lacks_witness = even && !partition.witness;
-  for (size_t i = 0; i < replicas.size(); ++i) {
-    AssignedCounts& counts = assigned_[replicas[i].node];
-    counts.replicas += sign;
-    GARAM_CHECK(counts.replicas >= 0, "broker {}", replicas[i].node.value());
-    if (i == 0) counts.preferred_leaders += sign;
-    if (lacks_witness) counts.replicas_without_witness += sign;
-  }
-  if (even && partition.witness) assigned_[partition.witness->node].witnesses += sign;
-  if (partition.replicas_wanted > 0) {
-    short_of_replicas_ = sign > 0 ? short_of_replicas_.Set(partition.group, {})
-                                  : short_of_replicas_.Erase(partition.group);
-  }
-  if (!lacks_witness) return;
-  without_witness_ = sign > 0 ? without_witness_.Set(partition.group, {})
-                              : without_witness_.Erase(partition.group);
-}
-
 absl::Status MetadataImage::Delete(const TopicId& id) {
   const std::shared_ptr<const TopicImage> topic = FindTopic(id);
   if (topic == nullptr) {
     return MakeError(Errc::kUnknownTopicId, "This server does not host this topic ID.");
   }
-  topics_by_name_ = topics_by_name_.Erase(topic->name);
-  topics_by_folded_name_ = topics_by_folded_name_.Erase(Folded(topic->name));
-  topics_by_id_ = topics_by_id_.Erase(id);
-  for (const PartitionImage& partition : topic->partitions) {
-    groups_ = groups_.Erase(partition.group);
-    Count(partition, -1);
-  }
+  topics_.Erase(*topic);
   return absl::OkStatus();
 }
 
@@ -517,7 +421,7 @@ absl::StatusOr<TopicId> MetadataImage::Change(const metadata::ChangeReplicas& co
     if (partition.replicas.size() >= partition.replicas_wanted) partition.replicas_wanted = 0;
   }
   const TopicId id = topic.id;
-  AddTopic(std::make_shared<const TopicImage>(std::move(topic)));
+  topics_.Put(std::move(topic));
   return id;
 }
 
@@ -534,7 +438,7 @@ void MetadataImage::Change(const metadata::SetWitnesses& command, Applied& appli
   }
   for (auto& [id, topic] : changed) {
     applied.changed_topics.push_back(id);
-    AddTopic(std::make_shared<const TopicImage>(std::move(topic)));
+    topics_.Put(std::move(topic));
   }
 }
 
@@ -578,45 +482,6 @@ std::vector<std::string> MetadataImage::NamesOf(ConfiguredKind kind) const {
   configs->second.ForEach(
       [&](const std::string& name, const ConfigMap&) { names.push_back(name); });
   return names;
-}
-
-std::shared_ptr<const TopicImage> MetadataImage::FindTopic(std::string_view name) const {
-  const auto* found = topics_by_name_.Find(name);
-  return found == nullptr ? nullptr : *found;
-}
-
-std::shared_ptr<const TopicImage> MetadataImage::FindTopic(const TopicId& id) const {
-  const TopicEntry* found = topics_by_id_.Find(id);
-  return found == nullptr ? nullptr : found->topic;
-}
-
-const GroupPlace* MetadataImage::FindGroup(RaftGroupId group) const {
-  const auto* found = groups_.Find(group);
-  if (found == nullptr) return nullptr;
-  const auto& [topic, partition] = *found;
-  const TopicEntry* const entry = topics_by_id_.Find(topic);
-  GARAM_CHECK(entry != nullptr && partition < entry->places->size());
-  return &(*entry->places)[partition];
-}
-
-bool MetadataImage::IsDeleted(RaftGroupId group) const {
-  return group != kMetadataGroup && group < next_group_ && groups_.Find(group) == nullptr;
-}
-
-AssignedCounts MetadataImage::AssignedTo(NodeId node) const {
-  const auto found = assigned_.find(node);
-  return found == assigned_.end() ? AssignedCounts() : found->second;
-}
-
-std::shared_ptr<const TopicImage> MetadataImage::FindColliding(std::string_view name) const {
-  const auto* found = topics_by_folded_name_.Find(Folded(name));
-  return found == nullptr ? nullptr : *found;
-}
-
-void MetadataImage::ForEachTopic(
-    absl::FunctionRef<void(const std::shared_ptr<const TopicImage>&)> visit) const {
-  topics_by_name_.ForEach(
-      [&](const std::string&, const std::shared_ptr<const TopicImage>& topic) { visit(topic); });
 }
 
 }  // namespace garam

@@ -11,7 +11,6 @@
 #include <cstdint>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <set>
 #include <string>
@@ -29,6 +28,8 @@
 #include "coordinator/metadata/image/formation_types.h"
 #include "coordinator/metadata/image/persistent_map.h"
 #include "coordinator/metadata/image/scram_user_image.h"
+#include "coordinator/metadata/image/topic_image.h"
+#include "coordinator/metadata/image/topic_index.h"
 #include "security/sasl/mechanism.h"
 
 namespace garam::metadata {
@@ -83,93 +84,8 @@ struct BrokerImage {
   friend bool operator==(const BrokerImage&, const BrokerImage&) = default;
 };
 
-struct ReplicaImage {
-  NodeId node{};
-  Incarnation incarnation;  // Who may start as a voter of this replica.
-  // Of the command that brought it in, 0 when it was made with the group: a replica that has left
-  // and comes back is another one, and knows nothing of the group.
-  LogIndex since{};
-  friend bool operator==(const ReplicaImage&, const ReplicaImage&) = default;
-};
-
-// At least one, and each on another broker.
-bool AreReplicas(const std::vector<ReplicaImage>& replicas);
-
 // A node with one particular data directory.
 using NodeIncarnation = std::pair<NodeId, Incarnation>;
-
-// The last time that a partition restarted from one replica (docs/design/recovery.md).
-struct PartitionRecovery {
-  // The command's index. A replica with this `since` keeps its broker's log of the partition.
-  LogIndex index{};
-  Term term{};  // The first term after the recovery.
-  // The replica that starts as the only voter. kNoNode once the other replicas have joined it.
-  NodeId leader = kNoNode;
-  bool empty = false;  // The leader starts with an empty log.
-  friend bool operator==(const PartitionRecovery&, const PartitionRecovery&) = default;
-};
-
-struct PartitionImage {
-  RaftGroupId group{};
-  std::vector<ReplicaImage> replicas{};  // The first one is the preferred leader.
-  std::vector<ReplicaImage> target{};    // Where it is being moved; empty: nowhere.
-  // Of the command that set the target or the witness: later ones are larger.
-  LogIndex wish{};
-  // Were a target that has been given up. The group may have them still, so they stay until it is
-  // known not to.
-  std::vector<ReplicaImage> leaving{};
-  // Who the group was made with, and may start it without being told by a leader; empty:
-  // `replicas` still are.
-  std::vector<ReplicaImage> founders{};
-  // Votes, and keeps no records (docs/design/witness.md). It is no replica: none of the lists above
-  // has it, nor does `Find` see it. Only beside an even number of replicas.
-  std::optional<ReplicaImage> witness{};
-  std::optional<PartitionRecovery> recovery{};
-  // The replication factor that the controller restores after lost brokers were removed, or 0.
-  uint32_t replicas_wanted = 0;
-
-  // Where it is, or will be once it is there.
-  const std::vector<ReplicaImage>& destination() const {
-    return target.empty() ? replicas : target;
-  }
-  // The replica that this incarnation of the node keeps, or is to; null when there is none.
-  const ReplicaImage* Find(NodeId node, Incarnation incarnation) const;
-  friend bool operator==(const PartitionImage&, const PartitionImage&) = default;
-};
-
-inline constexpr std::string_view kOffsetsTopic = "__consumer_offsets";
-inline constexpr std::string_view kTransactionsTopic = "__transaction_state";
-// One of the two.
-bool IsInternalTopic(std::string_view name);
-
-struct TopicImage {
-  std::string name{};
-  TopicId id{};
-  std::vector<PartitionImage> partitions{};
-  std::map<std::string, std::string> configs{};  // Its own; defaults are not in it.
-
-  bool internal() const { return IsInternalTopic(name); }
-  // Null when there is none of this number.
-  const PartitionImage* Find(int32_t partition) const;
-  friend bool operator==(const TopicImage&, const TopicImage&) = default;
-};
-
-// Which partition a Raft group is.
-struct GroupPlace {
-  std::shared_ptr<const TopicImage> topic{};
-  int32_t partition = 0;
-
-  const PartitionImage& image() const { return *topic->Find(partition); }
-};
-
-// What is assigned to one broker. A partition that is being moved counts at its destination.
-struct AssignedCounts {
-  int64_t replicas = 0;
-  int64_t preferred_leaders = 0;
-  int64_t witnesses = 0;
-  int64_t replicas_without_witness = 0;  // Of MetadataImage::without_witness().
-  friend bool operator==(const AssignedCounts&, const AssignedCounts&) = default;
-};
 
 // What has configs besides topics and brokers. The numbers are on disk.
 enum class ConfiguredKind : int32_t { kGroup = 1, kClientMetrics = 2 };
@@ -224,7 +140,7 @@ class MetadataImage {
   // Of the command that last changed who belongs to group 0.
   LogIndex members_index() const { return members_index_; }
   // The group id that the next partition gets; group ids are never used again.
-  RaftGroupId next_group() const { return next_group_; }
+  RaftGroupId next_group() const { return topics_.next_group(); }
   // The producer id that is given out next; none is ever given out twice.
   int64_t next_producer_id() const { return next_producer_id_; }
 
@@ -268,45 +184,36 @@ class MetadataImage {
   std::optional<sasl::ScramCredential> FindScramCredential(sasl::Mechanism mechanism,
                                                            std::string_view user) const;
 
-  size_t topic_count() const { return topics_by_name_.size(); }
-  size_t partition_count() const { return groups_.size(); }
+  size_t topic_count() const { return topics_.topic_count(); }
+  size_t partition_count() const { return topics_.partition_count(); }
   // Null when there is none.
-  std::shared_ptr<const TopicImage> FindTopic(std::string_view name) const;
-  std::shared_ptr<const TopicImage> FindTopic(const TopicId& id) const;
-  const GroupPlace* FindGroup(RaftGroupId group) const;
+  std::shared_ptr<const TopicImage> FindTopic(std::string_view name) const {
+    return topics_.Find(name);
+  }
+  std::shared_ptr<const TopicImage> FindTopic(const TopicId& id) const { return topics_.Find(id); }
+  const GroupPlace* FindGroup(RaftGroupId group) const { return topics_.FindGroup(group); }
   // Whether the group's topic has been deleted. False for a group that this image is too old for.
-  bool IsDeleted(RaftGroupId group) const;
+  bool IsDeleted(RaftGroupId group) const { return topics_.IsDeleted(group); }
   // A topic whose name equals `name` when every '.' is read as '_'; null when there is none.
-  std::shared_ptr<const TopicImage> FindColliding(std::string_view name) const;
+  std::shared_ptr<const TopicImage> FindColliding(std::string_view name) const {
+    return topics_.FindColliding(name);
+  }
   // In the order of the names.
   void ForEachTopic(
-      absl::FunctionRef<void(const std::shared_ptr<const TopicImage>& topic)> visit) const;
+      absl::FunctionRef<void(const std::shared_ptr<const TopicImage>& topic)> visit) const {
+    topics_.ForEach(visit);
+  }
 
   // Totals that each command keeps up to date, so that planning need not visit every partition.
   // Unregistered brokers are included; a broker that never had anything may be missing.
-  const std::map<NodeId, AssignedCounts>& assigned() const { return assigned_; }
-  AssignedCounts AssignedTo(NodeId node) const;
+  const std::map<NodeId, AssignedCounts>& assigned() const { return topics_.assigned(); }
+  AssignedCounts AssignedTo(NodeId node) const { return topics_.AssignedTo(node); }
   // The partitions with an even number of replicas and no witness.
-  const PersistentMap<RaftGroupId, std::monostate>& without_witness() const {
-    return without_witness_;
-  }
+  const TopicIndex::Groups& without_witness() const { return topics_.without_witness(); }
   // The partitions whose `replicas_wanted` is set.
-  const PersistentMap<RaftGroupId, std::monostate>& short_of_replicas() const {
-    return short_of_replicas_;
-  }
+  const TopicIndex::Groups& short_of_replicas() const { return topics_.short_of_replicas(); }
 
  private:
-  // A topic's part of a snapshot. The first snapshot that contains the topic encodes it.
-  struct EncodedTopic {
-    std::once_flag once;
-    std::string bytes;
-  };
-  struct TopicEntry {
-    std::shared_ptr<const TopicImage> topic;
-    std::shared_ptr<const std::vector<GroupPlace>> places;  // By partition.
-    std::shared_ptr<EncodedTopic> encoded = std::make_shared<EncodedTopic>();
-  };
-
   absl::Status Form(const metadata::FormCluster& command);
   absl::Status Register(const metadata::RegisterBroker& command, Applied& applied);
   void Replace(NodeId node, Incarnation incarnation, Applied& applied);
@@ -336,17 +243,11 @@ class MetadataImage {
   absl::Status ChangeSecurity(const metadata::Command& command);
 
   absl::Status Change(const metadata::Command& command, Applied& applied);
-  // Whether nothing of it is here yet: no such name or id, none of its groups.
-  bool IsNew(const TopicImage& topic) const;
-  void AddTopic(std::shared_ptr<const TopicImage> topic);
-  // Adds the partition to the totals (`sign` is 1), or subtracts it (-1).
-  void Count(const PartitionImage& partition, int64_t sign);
 
   LogIndex applied_index_;
   std::string cluster_id_;
   std::vector<FormationVoter> voters_;
   LogIndex members_index_;
-  RaftGroupId next_group_{kMetadataGroup + 1};
   int64_t next_producer_id_ = 0;
   NodeImages nodes_;
   NodeImages brokers_;
@@ -360,14 +261,7 @@ class MetadataImage {
   AclSet acls_;
   LogIndex acls_index_;
   PersistentMap<std::string, std::shared_ptr<const ScramUserImage>> scram_users_;
-  PersistentMap<std::string, std::shared_ptr<const TopicImage>> topics_by_name_;
-  PersistentMap<std::string, std::shared_ptr<const TopicImage>> topics_by_folded_name_;
-  PersistentMap<TopicId, TopicEntry> topics_by_id_;
-  // By topic id and partition, so that a change to one partition leaves the others' entries alone.
-  PersistentMap<RaftGroupId, std::pair<TopicId, size_t>> groups_;
-  std::map<NodeId, AssignedCounts> assigned_;
-  PersistentMap<RaftGroupId, std::monostate> without_witness_;
-  PersistentMap<RaftGroupId, std::monostate> short_of_replicas_;
+  TopicIndex topics_;
 };
 
 }  // namespace garam

@@ -30,7 +30,7 @@ void MetadataImage::Change(const metadata::FenceBrokers& command, Applied& appli
   members_index_ = applied_index_;
   FillVoters();
   next_producer_id_ = std::min(next_producer_id_, INT64_MAX / 2) + kProducerIdsSkipped;
-  next_group_ = RaftGroupId(next_group_.value() + kGroupIdsSkipped);
+  topics_.set_next_group(RaftGroupId(next_group().value() + kGroupIdsSkipped));
   applied.brokers_changed = true;
 }
 
@@ -59,7 +59,7 @@ absl::Status MetadataImage::Change(const metadata::RecoverPartition& command, Ap
       .recovery = recovery,
       .replicas_wanted = command.replicas_wanted()};
   applied.changed_topics.push_back(topic.id);
-  AddTopic(std::make_shared<const TopicImage>(std::move(topic)));
+  topics_.Put(std::move(topic));
   return absl::OkStatus();
 }
 

@@ -20,7 +20,7 @@ std::string MetadataImage::EncodeSnapshot() const {
   snapshot.set_cluster_id(cluster_id_);
   for (const FormationVoter& voter : voters_) *snapshot.add_voters() = ToProto(voter);
   snapshot.set_members_index(static_cast<uint64_t>(members_index_.value()));
-  snapshot.set_next_group(next_group_.value());
+  snapshot.set_next_group(next_group().value());
   snapshot.set_next_producer_id(static_cast<uint64_t>(next_producer_id_));
   for (const auto& [node, broker] : nodes_) *snapshot.add_brokers() = ToProto(*broker);
   for (const NodeIncarnation& broker : fenced_) *snapshot.add_fenced() = ToProto(broker);
@@ -53,14 +53,13 @@ std::string MetadataImage::EncodeSnapshot() const {
       });
   // Protobuf parses concatenated messages as one, so an unchanged topic is not encoded again.
   std::string blob = snapshot.SerializeAsString();
-  topics_by_id_.ForEach([&blob](const TopicId&, const TopicEntry& entry) {
-    std::call_once(entry.encoded->once, [&entry] {
-      metadata::Snapshot part;
-      *part.add_topics() = ToProto(*entry.topic);
-      entry.encoded->bytes = part.SerializeAsString();
-    });
-    blob += entry.encoded->bytes;
-  });
+  topics_.AppendEncoded(
+      [](const TopicImage& topic) {
+        metadata::Snapshot part;
+        *part.add_topics() = ToProto(topic);
+        return part.SerializeAsString();
+      },
+      blob);
   return blob;
 }
 
@@ -97,14 +96,14 @@ absl::StatusOr<std::shared_ptr<const MetadataImage>> MetadataImage::DecodeSnapsh
   }
   for (const metadata::CreateTopic& from : snapshot.topics()) {
     ASSIGN_OR_RETURN(TopicImage topic, FromProto(from));
-    if (!image->IsNew(topic))
+    if (!image->topics_.IsNew(topic))
       return DamagedMetadata("a snapshot has a duplicate topic or Raft group id");
-    image->AddTopic(std::make_shared<const TopicImage>(std::move(topic)));
+    image->topics_.Put(std::move(topic));
   }
-  if (RaftGroupId(snapshot.next_group()) < image->next_group_) {
+  if (RaftGroupId(snapshot.next_group()) < image->next_group()) {
     return DamagedMetadata("a snapshot has a Raft group id that was never assigned");
   }
-  image->next_group_ = RaftGroupId(snapshot.next_group());
+  image->topics_.set_next_group(RaftGroupId(snapshot.next_group()));
   image->next_producer_id_ = static_cast<int64_t>(snapshot.next_producer_id());
   return image;
 }
