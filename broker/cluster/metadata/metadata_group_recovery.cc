@@ -72,12 +72,16 @@ void MetadataGroup::ContinueRecovery() {
     return std::ranges::all_of(
         commands, [this](std::string& command) { return Propose(std::move(command)).ok(); });
   };
-  if (!propose_all(recovery_watch_.RemoveFenced(*planned_, view),
-                   "removing the replicas of lost brokers")) {
+  const auto propose_plan = [&propose_all](RecoveryWatch::Plan plan, const char* what) {
+    if (!plan.error.ok()) LogWarn("{}", std::string(plan.error.message()));
+    return propose_all(std::move(plan.commands), what);
+  };
+  if (!propose_plan(recovery_watch_.RemoveFenced(*planned_, view),
+                    "removing the replicas of lost brokers")) {
     return;
   }
-  if (!propose_all(
-          RecoveryWatch::ElectUncleanly(*planned_, options_.wanting_unclean_election(), view),
+  if (!propose_plan(
+          recovery_watch_.ElectUncleanly(*planned_, options_.wanting_unclean_election(), view),
           "electing a leader without a majority, as unclean.leader.election.enable allows; "
           "records may be lost")) {
     return;

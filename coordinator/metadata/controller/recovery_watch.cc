@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <optional>
 
+#include "absl/strings/str_cat.h"
+#include "common/status.h"
 #include "coordinator/metadata/controller/placement.h"
 #include "coordinator/metadata/controller/reassignment.h"
 #include "coordinator/metadata/controller/recovery.h"
@@ -23,27 +25,30 @@ bool HasFenced(const MetadataImage& image, const PartitionImage& partition) {
          std::ranges::any_of(partition.target, is_fenced);
 }
 
-// The next command for a partition that has a fenced replica, or an empty one if it must wait.
-std::string WithoutFenced(const MetadataImage& image, const PartitionImage& partition,
-                          const ReplicaView& view) {
+// The next command for a partition that has a fenced replica, or nothing if it must wait.
+std::optional<absl::StatusOr<std::string>> WithoutFenced(const MetadataImage& image,
+                                                         const PartitionImage& partition,
+                                                         const ReplicaView& view) {
   const NodeId leader = view.leader(partition.group).first;
   Survivors survivors = FindSurvivors(image, partition, view);
   std::vector<ReplicaImage> remaining = partition.destination();
   std::erase_if(remaining, [&image](const auto& replica) { return IsFenced(image, replica); });
   if (leader == kNoNode) {
-    if (survivors.unreported || survivors.some_down || survivors.best == kNoNode) return "";
+    if (survivors.unreported || survivors.some_down || survivors.best == kNoNode)
+      return std::nullopt;
   } else if (partition.replicas.size() == 2 && partition.target.empty() &&
              NodesOf(remaining) == std::vector{leader}) {
     // The leader has every record, but cannot change the members if its witness is lost too.
     survivors.best = leader;
     survivors.is_lossless = true;
   } else {
-    if (remaining.size() == partition.destination().size()) return "";  // It is being moved.
+    // It is being moved.
+    if (remaining.size() == partition.destination().size()) return std::nullopt;
     const auto wanted = static_cast<uint32_t>(partition.destination().size());
     return Redirect(partition, remaining.empty() ? partition.replicas : remaining,
                     std::max(partition.replicas_wanted, wanted));
   }
-  return PlanRecoverPartition(image, partition, survivors, view.available).value_or("");
+  return PlanRecoverPartition(image, partition, survivors, view.available);
 }
 
 // The replication factor to which the partition can be restored now, or zero if it must wait.
@@ -66,8 +71,20 @@ size_t CountRestorable(const MetadataImage& image, const std::set<NodeId>& avail
   return count;
 }
 
-std::vector<std::string> RecoveryWatch::RemoveFenced(const MetadataImage& image,
-                                                     const ReplicaView& view) {
+void RecoveryWatch::Add(const GroupPlace& place, absl::StatusOr<std::string> command, Plan& plan) {
+  const RaftGroupId group = place.image().group;
+  if (command.ok()) {
+    failed_.erase(group);
+    plan.commands.push_back(*std::move(command));
+  } else if (failed_.insert(group).second) {
+    plan.error.Update(MakeError(ErrcOf(command.status()),
+                                absl::StrCat("cannot recover partition ", place.topic->name, "-",
+                                             place.partition, ": ", command.status().message())));
+  }
+}
+
+RecoveryWatch::Plan RecoveryWatch::RemoveFenced(const MetadataImage& image,
+                                                const ReplicaView& view) {
   if (std::exchange(fenced_count_, image.fenced().size()) != image.fenced().size()) {
     with_fenced_.clear();
     image.ForEachTopic([&](const std::shared_ptr<const TopicImage>& topic) {
@@ -76,34 +93,33 @@ std::vector<std::string> RecoveryWatch::RemoveFenced(const MetadataImage& image,
       }
     });
   }
-  std::vector<std::string> commands;
+  Plan plan;
   for (size_t left = std::min(with_fenced_.size(), kExaminedMax);
-       left > 0 && commands.size() < kCommandsMax; --left) {
+       left > 0 && plan.commands.size() < kCommandsMax; --left) {
     const GroupPlace* const place = image.FindGroup(with_fenced_.front());
     with_fenced_.pop_front();
     if (place == nullptr || !HasFenced(image, place->image())) continue;
     with_fenced_.push_back(place->image().group);
-    std::string command = WithoutFenced(image, place->image(), view);
-    if (!command.empty()) commands.push_back(std::move(command));
+    if (auto command = WithoutFenced(image, place->image(), view)) {
+      Add(*place, *std::move(command), plan);
+    }
   }
-  return commands;
+  return plan;
 }
 
-std::vector<std::string> RecoveryWatch::ElectUncleanly(const MetadataImage& image,
-                                                       const std::vector<RaftGroupId>& groups,
-                                                       const ReplicaView& view) {
-  std::vector<std::string> commands;
+RecoveryWatch::Plan RecoveryWatch::ElectUncleanly(const MetadataImage& image,
+                                                  const std::vector<RaftGroupId>& groups,
+                                                  const ReplicaView& view) {
+  Plan plan;
   for (const RaftGroupId group : groups) {
-    if (commands.size() == kCommandsMax) break;
+    if (plan.commands.size() == kCommandsMax) break;
     const GroupPlace* const place = image.FindGroup(group);
     if (place == nullptr || view.leader(group).first != kNoNode) continue;
     const Survivors survivors = FindSurvivors(image, place->image(), view);
     if (survivors.unreported || survivors.best == kNoNode) continue;
-    absl::StatusOr<std::string> command =
-        PlanRecoverPartition(image, place->image(), survivors, view.available);
-    if (command.ok()) commands.push_back(*std::move(command));
+    Add(*place, PlanRecoverPartition(image, place->image(), survivors, view.available), plan);
   }
-  return commands;
+  return plan;
 }
 
 std::vector<std::string> RecoveryWatch::RestoreReplicas(const MetadataImage& image,

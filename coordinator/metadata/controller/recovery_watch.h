@@ -11,6 +11,8 @@
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "common/random.h"
 #include "coordinator/metadata/controller/replica_view.h"
 #include "coordinator/metadata/image/metadata_image.h"
@@ -25,13 +27,20 @@ class RecoveryWatch {
   // Each function returns at most this many commands, which bounds its time on the event loop.
   static constexpr size_t kCommandsMax = 100;
 
+  // A partition that must wait adds neither a command nor an error.
+  struct Plan {
+    std::vector<std::string> commands{};
+    // Why a partition cannot be recovered, for the log. Every call tries that partition again, but
+    // only the first failure is reported.
+    absl::Status error{};
+  };
+
   // Removes the replicas of fenced brokers. A partition that has a leader moves to its remaining
   // replicas; any other restarts from its best one.
-  std::vector<std::string> RemoveFenced(const MetadataImage& image, const ReplicaView& view);
+  Plan RemoveFenced(const MetadataImage& image, const ReplicaView& view);
   // Restarts those of `groups` that have no leader from their best live replica.
-  static std::vector<std::string> ElectUncleanly(const MetadataImage& image,
-                                                 const std::vector<RaftGroupId>& groups,
-                                                 const ReplicaView& view);
+  Plan ElectUncleanly(const MetadataImage& image, const std::vector<RaftGroupId>& groups,
+                      const ReplicaView& view);
   // Adds replicas on available brokers to the partitions that lost some.
   std::vector<std::string> RestoreReplicas(const MetadataImage& image,
                                            const std::set<NodeId>& available, Random& random);
@@ -40,6 +49,9 @@ class RecoveryWatch {
   void Reset() { *this = RecoveryWatch(); }
 
  private:
+  void Add(const GroupPlace& place, absl::StatusOr<std::string> command, Plan& plan);
+
+  std::set<RaftGroupId> failed_;         // The partitions whose last planning has failed.
   size_t fenced_count_ = 0;              // When `with_fenced_` was filled.
   std::deque<RaftGroupId> with_fenced_;  // The partitions that may still have a fenced replica.
   // The applied index and the available brokers when RestoreReplicas last ran.

@@ -1,5 +1,7 @@
 #include "coordinator/metadata/controller/recovery_watch.h"
 
+#include <cstdint>
+#include <limits>
 #include <string>
 #include <vector>
 
@@ -14,11 +16,13 @@ class RecoveryWatchTest : public RecoveryFixture {
     for (const std::string& command : commands) EXPECT_THAT(Apply(command).outcome, IsOk());
     return commands.size();
   }
+  size_t ApplyAll(const RecoveryWatch::Plan& plan) {
+    EXPECT_THAT(plan.error, IsOk());
+    return ApplyAll(plan.commands);
+  }
   size_t RemoveFenced() { return ApplyAll(watch_.RemoveFenced(*image_, View())); }
   size_t RestoreReplicas() { return ApplyAll(watch_.RestoreReplicas(*image_, live_, random_)); }
-  size_t ElectUncleanly() {
-    return ApplyAll(RecoveryWatch::ElectUncleanly(*image_, {group_}, View()));
-  }
+  size_t ElectUncleanly() { return ApplyAll(watch_.ElectUncleanly(*image_, {group_}, View())); }
 
   RecoveryWatch watch_;
 };
@@ -56,6 +60,25 @@ TEST_F(RecoveryWatchTest, APartitionWithoutALeaderWaitsForEveryRemainingReplica)
 TEST_F(RecoveryWatchTest, APartitionWithoutSurvivorsStaysOffline) {
   Fence({1, 2, 3});
   EXPECT_EQ(RemoveFenced(), 0U);
+}
+
+TEST_F(RecoveryWatchTest, APlanningErrorIsReportedOnceAndThePartitionIsTriedAgain) {
+  Fence({1, 2});
+  Report(group_, 3, std::numeric_limits<int32_t>::max(), 10);
+  const RecoveryWatch::Plan plan = watch_.RemoveFenced(*image_, View());
+  EXPECT_THAT(plan.commands, testing::IsEmpty());
+  EXPECT_EQ(plan.error.message(),
+            "cannot recover partition t-0: the leader epoch is too high for another recovery");
+  EXPECT_EQ(RemoveFenced(), 0U);
+  Report(group_, 3, 2, 10);
+  EXPECT_EQ(RemoveFenced(), 1U);
+}
+
+TEST_F(RecoveryWatchTest, AnUncleanElectionReportsAPlanningError) {
+  Stop({1, 2});
+  Report(group_, 3, std::numeric_limits<int32_t>::max(), 10);
+  EXPECT_THAT(watch_.ElectUncleanly(*image_, {group_}, View()).error,
+              FailsWith(Errc::kInvalidRequest));
 }
 
 TEST_F(RecoveryWatchTest, ANewControllerContinuesTheWork) {
