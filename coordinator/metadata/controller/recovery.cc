@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "common/check.h"
 #include "common/mutation.h"
 #include "common/status.h"
 #include "coordinator/metadata/image/cluster_level.h"
@@ -101,6 +102,12 @@ absl::Status ChooseSuccessor(const MetadataImage& image, const ReplicaView& view
         "directory: name only that node in --brokers, or stop it to recover without its data"));
   }
   request.successor = survivors.best;
+  if (request.successor != kNoNode) {
+    GARAM_CHECK(request.term >= survivors.log.term, "the successor's term would go back");
+    GARAM_CHECK(
+        std::ranges::count(request.brokers, request.successor, &NodeIncarnation::first) == 0,
+        "node {} would fence itself", request.successor.value());
+  }
   return absl::OkStatus();
 }
 
@@ -159,6 +166,11 @@ Survivors FindSurvivors(const MetadataImage& image, const PartitionImage& partit
       }
     }
   }
+  GARAM_CHECK(survivors.some_down || !survivors.joining);
+  if (survivors.best != kNoNode) {
+    GARAM_CHECK(view.available.contains(survivors.best), "broker {}", survivors.best.value());
+    GARAM_CHECK(survivors.term >= survivors.log.term, "the best replica's term would go back");
+  }
   return survivors;
 }
 
@@ -187,6 +199,7 @@ absl::StatusOr<std::string> PlanRecoverPartition(const MetadataImage& image,
                                                  const PartitionImage& partition,
                                                  const Survivors& survivors,
                                                  const std::set<NodeId>& available) {
+  GARAM_CHECK(!survivors.is_lossless || survivors.best != kNoNode, "an empty log loses records");
   RETURN_IF_ERROR(RequireLevel(image, kRecoveryLevel, "an election without a majority"));
   std::vector<ReplicaImage> replicas;
   const auto add = [&](NodeId node) {
@@ -198,6 +211,7 @@ absl::StatusOr<std::string> PlanRecoverPartition(const MetadataImage& image,
   PartitionRecovery recovery{.leader = survivors.best, .empty = survivors.best == kNoNode};
   ASSIGN_OR_RETURN(recovery.term, TermAfterRecovery(survivors.term));
   if (survivors.is_lossless) recovery.term = survivors.term + raft::kLosslessRecoveryTermStep;
+  GARAM_CHECK(recovery.term > survivors.term, "the earlier members' messages would still count");
   if (recovery.empty) {
     // An assigned broker if possible, and otherwise the one with the fewest replicas.
     const auto rank = [&](const auto& broker) {

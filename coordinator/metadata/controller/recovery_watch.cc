@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "absl/strings/str_cat.h"
+#include "common/check.h"
 #include "common/status.h"
 #include "coordinator/metadata/controller/placement.h"
 #include "coordinator/metadata/controller/reassignment.h"
@@ -51,6 +52,13 @@ std::optional<absl::StatusOr<std::string>> WithoutFenced(const MetadataImage& im
   return PlanRecoverPartition(image, partition, survivors, view.available);
 }
 
+// `group` is one of image.short_of_replicas().
+const GroupPlace& PlaceOfShortPartition(const MetadataImage& image, RaftGroupId group) {
+  const GroupPlace* const place = image.FindGroup(group);
+  GARAM_CHECK(place != nullptr, "the deleted Raft group {} lacks replicas", group.value());
+  return *place;
+}
+
 // The replication factor to which the partition can be restored now, or zero if it must wait.
 size_t RestorableFactor(const MetadataImage& image, const PartitionImage& partition,
                         const std::set<NodeId>& available) {
@@ -66,7 +74,8 @@ size_t RestorableFactor(const MetadataImage& image, const PartitionImage& partit
 size_t CountRestorable(const MetadataImage& image, const std::set<NodeId>& available) {
   size_t count = 0;
   image.short_of_replicas().ForEach([&](RaftGroupId group, std::monostate) {
-    if (RestorableFactor(image, image.FindGroup(group)->image(), available) > 0) ++count;
+    if (RestorableFactor(image, PlaceOfShortPartition(image, group).image(), available) > 0)
+      ++count;
   });
   return count;
 }
@@ -134,7 +143,7 @@ std::vector<std::string> RecoveryWatch::RestoreReplicas(const MetadataImage& ima
   const TopicImage* entered = nullptr;
   image.short_of_replicas().ForEach([&](RaftGroupId group, std::monostate) {
     if (commands.size() == kCommandsMax) return;
-    const GroupPlace& place = *image.FindGroup(group);
+    const GroupPlace& place = PlaceOfShortPartition(image, group);
     const PartitionImage& partition = place.image();
     const size_t size = RestorableFactor(image, partition, available);
     if (size == 0) return;
@@ -144,10 +153,17 @@ std::vector<std::string> RecoveryWatch::RestoreReplicas(const MetadataImage& ima
     std::vector<ReplicaImage> target;
     for (const NodeId node : placement.Grow(NodesOf(partition.replicas), size)) {
       const auto kept = std::ranges::find(partition.replicas, node, &ReplicaImage::node);
-      target.push_back(kept != partition.replicas.end()
-                           ? *kept
-                           : ReplicaImage{node, image.FindBroker(node)->incarnation});
+      if (kept != partition.replicas.end()) {
+        target.push_back(*kept);
+        continue;
+      }
+      // RestorableFactor has counted enough available brokers.
+      const BrokerImage* const broker = image.FindBroker(node);
+      GARAM_CHECK(broker != nullptr && available.contains(node), "broker {}", node.value());
+      target.push_back({node, broker->incarnation});
     }
+    GARAM_CHECK(target.size() > partition.replicas.size() &&
+                target.size() <= partition.replicas_wanted);
     commands.push_back(Redirect(partition, target));
   });
   return commands;

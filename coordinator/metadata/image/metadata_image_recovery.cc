@@ -1,8 +1,8 @@
 // The commands with which a MetadataImage recovers from the loss of a majority.
 #include <algorithm>
-#include <memory>
 #include <utility>
 
+#include "common/check.h"
 #include "common/status.h"
 #include "coordinator/metadata/image/metadata_codec.h"
 #include "coordinator/metadata/image/metadata_image.h"
@@ -29,6 +29,12 @@ void MetadataImage::Change(const metadata::FenceBrokers& command, Applied& appli
   });
   members_index_ = applied_index_;
   FillVoters();
+  for (const metadata::UnregisterBroker& broker : command.brokers()) {
+    const auto is_it = [lost = FromProto(broker)](const FormationVoter& voter) {
+      return NodeIncarnation(voter.node, voter.incarnation) == lost;
+    };
+    GARAM_CHECK(std::ranges::none_of(voters_, is_it), "the fenced node {} votes", broker.node());
+  }
   next_producer_id_ = std::min(next_producer_id_, INT64_MAX / 2) + kProducerIdsSkipped;
   topics_.set_next_group(RaftGroupId(next_group().value() + kGroupIdsSkipped));
   applied.brokers_changed = true;
@@ -50,6 +56,7 @@ absl::Status MetadataImage::Change(const metadata::RecoverPartition& command, Ap
   }
   recovery.index = applied_index_;
   for (ReplicaImage& replica : replicas) replica.since = applied_index_;
+  GARAM_CHECK(place->image().group == RaftGroupId(command.group()));
   TopicImage topic = *place->topic;
   topic.partitions[static_cast<size_t>(place->partition)] = {
       .group = RaftGroupId(command.group()),
