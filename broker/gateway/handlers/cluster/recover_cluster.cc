@@ -159,10 +159,9 @@ class RecoveryOperation : public std::enable_shared_from_this<RecoveryOperation>
     if (!status.ok()) {
       response_.error_message = std::string(status.message());
       // A full or hung disk may be the reason for a timeout.
-      const std::string problem = broker_.cluster_problem();
-      if (!problem.empty() && ErrcOf(status) == Errc::kTimedOut) {
-        *response_.error_message += "; " + problem;
-      }
+      const std::string problem =
+          ErrcOf(status) == Errc::kTimedOut ? broker_.cluster_problem() : "";
+      if (!problem.empty()) *response_.error_message += "; " + problem;
       response_.partitions.clear();
     }
     request_->Answer(response_);
