@@ -12,8 +12,9 @@
 //   4      transactions (__transaction_state and their writes to partitions); streams groups
 //   5      dedicated controllers
 //   6      recovery (coordinator/metadata/controller/recovery.h); restored topics
-//   (garam.restore.id) 7      ACLs and SCRAM users 8      share groups (their records in
-//   __consumer_offsets, and their settings) 9      updates of share states in __consumer_offsets
+//   7      ACLs and SCRAM users
+//   8      share groups (their records in __consumer_offsets, and their settings)
+//   9      updates of share states; dead letters with generated keys or without their values
 //
 // To add something that the previous release would not understand, or would lose:
 //
@@ -64,6 +65,7 @@ inline constexpr uint32_t kSecurityLevel = 7;
 inline constexpr uint32_t kShareGroupsLevel = 8;
 
 // An older coordinator would ignore the updates of a share state, and lose their acknowledgements.
+// An older redrive would take the generated key or empty value of a dead letter for the record's.
 inline constexpr uint32_t kShareUpdatesLevel = 9;
 
 // The controller raises the cluster to this level as soon as every broker supports it. That rules
