@@ -5,8 +5,9 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
-#include <system_error>
 #include <utility>
+
+#include "security/tls/socket_error.h"
 
 namespace garam::tls {
 namespace {
@@ -16,10 +17,6 @@ constexpr size_t kBlockBytes = SocketBuffers::kBatchBytes + (16 << 10);
 
 // The connections of a thread pass one block around, so most calls allocate nothing.
 thread_local std::unique_ptr<char[]> spare_block;
-
-absl::Status SocketError() {
-  return absl::UnavailableError(std::generic_category().message(errno));
-}
 
 long ControlBio(BIO*, int command, long, void*) { return command == BIO_CTRL_FLUSH ? 1 : 0; }
 
@@ -68,7 +65,7 @@ std::string_view SocketBuffers::Input() {
     received = ::recv(socket_, into, kBlockBytes, MSG_DONTWAIT);
   } while (received < 0 && errno == EINTR);
   if (received == 0) input_status_ = ClosedByPeer();
-  if (received < 0 && errno != EAGAIN) input_status_ = SocketError();
+  if (received < 0 && errno != EAGAIN) input_status_ = SocketError(errno);
   const auto bytes = static_cast<size_t>(std::max<ssize_t>(received, 0));
   // After a short result the socket is drained, and another call would only fail.
   allowance_ = bytes < kBlockBytes ? 0 : allowance_ - std::min(allowance_, bytes);
@@ -89,7 +86,7 @@ bool SocketBuffers::Flush() {
   do {
     sent = ::send(socket_, bytes.data(), bytes.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
   } while (sent < 0 && errno == EINTR);
-  if (sent < 0 && errno != EAGAIN) output_status_ = SocketError();
+  if (sent < 0 && errno != EAGAIN) output_status_ = SocketError(errno);
   if (sent > 0) output_.Remove(static_cast<size_t>(sent));
   return output_.empty();
 }

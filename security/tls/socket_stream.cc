@@ -11,13 +11,10 @@
 #include <utility>
 
 #include "common/status.h"
+#include "security/tls/socket_error.h"
 
 namespace garam::tls {
 namespace {
-
-absl::Status StatusOfErrno(int error) {
-  return absl::UnavailableError(std::generic_category().message(error));
-}
 
 absl::Status TimedOut() {
   return absl::DeadlineExceededError(std::generic_category().message(ETIMEDOUT));
@@ -27,7 +24,7 @@ absl::Status TimedOut() {
 absl::StatusOr<size_t> AfterSocketCall(ssize_t result) {
   if (result > 0) return static_cast<size_t>(result);
   if (result < 0 && (errno == EAGAIN || errno == EINTR)) return size_t{0};
-  return result == 0 ? absl::UnavailableError("") : StatusOfErrno(errno);
+  return result == 0 ? absl::UnavailableError("") : SocketError(errno);
 }
 
 }  // namespace
@@ -40,18 +37,18 @@ SocketStream::~SocketStream() {
 absl::StatusOr<std::unique_ptr<SocketStream>> SocketStream::Connect(const addrinfo& to,
                                                                     MonoTime deadline) {
   const int descriptor = socket(to.ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-  if (descriptor < 0) return StatusOfErrno(errno);
+  if (descriptor < 0) return SocketError(errno);
   auto stream = std::make_unique<SocketStream>(descriptor);
   const int on = 1;
   setsockopt(descriptor, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
   if (connect(descriptor, to.ai_addr, to.ai_addrlen) == 0) return stream;
-  if (errno != EINPROGRESS) return StatusOfErrno(errno);
+  if (errno != EINPROGRESS) return SocketError(errno);
   stream->waits_to_write_ = true;
   RETURN_IF_ERROR(stream->AwaitSocket(deadline));
   int error = 0;
   socklen_t size = sizeof(error);
   if (getsockopt(descriptor, SOL_SOCKET, SO_ERROR, &error, &size) != 0) error = errno;
-  if (error != 0) return StatusOfErrno(error);
+  if (error != 0) return SocketError(error);
   return stream;
 }
 
@@ -124,7 +121,7 @@ absl::Status SocketStream::AwaitSocket(MonoTime deadline) const {
     pollfd wanted{descriptor_, static_cast<int16_t>(waits_to_write_ ? POLLOUT : POLLIN), 0};
     const int ready = poll(&wanted, 1, static_cast<int>(std::min(left_ms, kPollMsMax)));
     if (ready > 0) return absl::OkStatus();
-    if (ready < 0 && errno != EINTR) return StatusOfErrno(errno);
+    if (ready < 0 && errno != EINTR) return SocketError(errno);
   }
 }
 
