@@ -17,8 +17,8 @@ PendingLogins::PendingLogins(std::shared_ptr<ShardServices> services, Limits lim
       deadline_(services_->executor(), [this] { CloseOverdue(); }) {}
 
 void PendingLogins::Add(ClientConnection client, const ListenerSecurity& listener, Done done) {
-  if (full()) MakeRoom();
-  const uint64_t number = next_number_++;
+  if (full()) pending_.at(pending_.NextToDisplace()).connection->Fail(kDisplaced);
+  const uint64_t number = pending_.NextNumber();
   const std::string address = client.address;
   LoginConnection::Events events{
       .on_memory = [this, number](size_t bytes) { SetBytes(number, bytes); },
@@ -31,8 +31,7 @@ void PendingLogins::Add(ClientConnection client, const ListenerSecurity& listene
       std::make_shared<LoginConnection>(services_, listener, std::move(client), std::move(events));
   const Broker& broker = services_->broker;
   const MonoTime deadline = broker.clock().Mono() + broker.config().security.login_timeout;
-  pending_.emplace(number, Pending{connection, address, deadline});
-  by_address_[address].insert(number);
+  pending_.Add(number, Pending{connection, address, deadline});
   size_ = pending_.size();
   deadline_.ArmNoLaterThan(deadline);
   connection->Start();
@@ -40,16 +39,7 @@ void PendingLogins::Add(ClientConnection client, const ListenerSecurity& listene
 
 bool PendingLogins::HasMany(const std::string& address) const {
   constexpr size_t kShares = 16;
-  const auto found = by_address_.find(address);
-  return found != by_address_.end() && found->second.size() > limits_.connections_max / kShares;
-}
-
-// Of addresses with equally many connections, the one with the oldest connection is chosen.
-void PendingLogins::MakeRoom() {
-  const auto most = std::ranges::max_element(by_address_, {}, [](const auto& entry) {
-    return std::pair(entry.second.size(), ~*entry.second.begin());
-  });
-  pending_.at(*most->second.begin()).connection->Fail(kDisplaced);
+  return pending_.CountOf(address) > limits_.connections_max / kShares;
 }
 
 void PendingLogins::SetBytes(uint64_t number, size_t bytes) {
@@ -57,38 +47,33 @@ void PendingLogins::SetBytes(uint64_t number, size_t bytes) {
   bytes_ += bytes;
   while (bytes_ > limits_.bytes_max) {
     const auto largest = std::ranges::max_element(
-        pending_, {}, [](const auto& entry) { return entry.second.bytes; });
+        pending_.all(), {}, [](const auto& entry) { return entry.second.bytes; });
     largest->second.connection->Fail(
         "the memory for logins is full, and this connection held the most");
   }
 }
 
 void PendingLogins::Remove(uint64_t number) {
-  const Pending& pending = pending_.at(number);
-  bytes_ -= pending.bytes;
-  const auto of_address = by_address_.find(pending.address);
-  of_address->second.erase(number);
-  if (of_address->second.empty()) by_address_.erase(of_address);
-  pending_.erase(number);
+  bytes_ -= pending_.at(number).bytes;
+  pending_.Remove(number);
   size_ = pending_.size();
 }
 
 void PendingLogins::CloseOverdue() {
   const MonoTime now = services_->broker.clock().Mono();
-  for (int i = 0; i < kClosesPerTask && !pending_.empty(); ++i) {
-    const Pending& oldest = pending_.begin()->second;
+  for (int i = 0; i < kClosesPerTask && !pending_.all().empty(); ++i) {
+    const Pending& oldest = pending_.all().begin()->second;
     if (oldest.deadline > now) break;
     oldest.connection->Fail("it did not complete its login in time (garam.login.timeout.ms)");
   }
-  if (pending_.empty()) return;
-  deadline_.ArmNoLaterThan(std::max(pending_.begin()->second.deadline, now + Millis(1)));
+  if (pending_.all().empty()) return;
+  deadline_.ArmNoLaterThan(std::max(pending_.all().begin()->second.deadline, now + Millis(1)));
 }
 
 void PendingLogins::Stop() {
   deadline_.Cancel();
-  for (const auto& [number, pending] : pending_) pending.connection->Stop();
-  pending_.clear();
-  by_address_.clear();
+  for (const auto& [number, pending] : pending_.all()) pending.connection->Stop();
+  pending_.Clear();
   bytes_ = 0;
   size_ = 0;
 }

@@ -1,8 +1,7 @@
 // The connections of one shard that have not logged in yet, and their limits.
 //
 // When a limit is reached, a connection is closed to make room: the oldest one of the address that
-// has the most, or the one that holds the most memory. Refusing new connections instead would let
-// idle ones lock out all clients.
+// has the most, or the one that holds the most memory.
 //
 // Threads: one shard, except for size().
 #pragma once
@@ -11,13 +10,12 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 
+#include "broker/asio/pending_connections.h"
 #include "broker/gateway/client_connection.h"
 #include "broker/gateway/login_connection.h"
 #include "common/alarm.h"
@@ -57,16 +55,13 @@ class PendingLogins {
     size_t bytes = 0;
   };
 
-  void MakeRoom();
   void SetBytes(uint64_t number, size_t bytes);
   void Remove(uint64_t number);
   void CloseOverdue();
 
   const std::shared_ptr<ShardServices> services_;
   const Limits limits_;
-  std::map<uint64_t, Pending> pending_;  // In the order of arrival.
-  std::map<std::string, std::set<uint64_t>> by_address_;
-  uint64_t next_number_ = 0;
+  PendingConnections<Pending> pending_;
   size_t bytes_ = 0;
   std::atomic<size_t> size_ = 0;
   Alarm deadline_;

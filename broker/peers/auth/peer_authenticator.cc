@@ -1,6 +1,5 @@
 #include "broker/peers/auth/peer_authenticator.h"
 
-#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -70,10 +69,10 @@ void PeerAuthenticator::Accept(PeerRoute route, std::string preamble, TcpSocket 
   ShardLoop* const loop = route.plane == PeerPlane::kControl
                               ? options_.control_loop
                               : options_.shards[route.shard % options_.shards.size()];
-  const uint64_t number = next_number_++;
+  const uint64_t number = pending_.NextNumber();
   const std::string host = RemoteAddressOf(socket);
   auto done = [this, number, route, host](absl::StatusOr<std::unique_ptr<ByteStream>> stream) {
-    options_.shards[0]->Post([this, number] { pending_.erase(number); });
+    options_.shards[0]->Post([this, number] { pending_.Remove(number); });
     if (stream.ok()) return options_.on_accepted(route, *std::move(stream));
     if (absl::IsUnavailable(stream.status()) || absl::IsCancelled(stream.status())) return;
     options_.on_refused(host, std::string(stream.status().message()));
@@ -81,20 +80,16 @@ void PeerAuthenticator::Accept(PeerRoute route, std::string preamble, TcpSocket 
   auto login =
       std::make_shared<PeerLogin>(*loop, PeerLogin::Context{credentials_, pool_, options_.timeout},
                                   MoveTo(*loop, std::move(socket)), std::move(done));
-  pending_.emplace(number, Pending{host, loop, login});
+  pending_.Add(number, Pending{host, loop, login});
   loop->Post([login, preamble = std::move(preamble)] { login->Accept(preamble); });
 }
 
 void PeerAuthenticator::Displace() {
-  std::map<std::string_view, size_t> counts;
-  size_t most = 0;
-  for (const auto& [number, pending] : pending_) most = std::max(most, ++counts[pending.host]);
-  const auto oldest = std::ranges::find_if(
-      pending_, [&](const auto& entry) { return counts[entry.second.host] == most; });
-  Abort(oldest->second,
+  const uint64_t number = pending_.NextToDisplace();
+  Abort(pending_.at(number),
         absl::ResourceExhaustedError("too many connections from this address have not finished "
                                      "the security handshake; let only nodes reach this port"));
-  pending_.erase(oldest);
+  pending_.Remove(number);
 }
 
 void PeerAuthenticator::Abort(const Pending& pending, absl::Status error) {
@@ -103,10 +98,10 @@ void PeerAuthenticator::Abort(const Pending& pending, absl::Status error) {
 
 void PeerAuthenticator::Stop() {
   options_.shards[0]->RunAndWait([this] {
-    for (const auto& [number, pending] : pending_) {
+    for (const auto& [number, pending] : pending_.all()) {
       Abort(pending, absl::CancelledError("the broker is stopping"));
     }
-    pending_.clear();
+    pending_.Clear();
   });
   options_.control_loop->RunAndWait([] {});
   for (ShardLoop* const loop : options_.shards) loop->RunAndWait([] {});

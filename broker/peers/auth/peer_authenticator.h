@@ -12,7 +12,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -20,6 +19,7 @@
 
 #include "broker/asio/asio_executor.h"
 #include "broker/asio/byte_stream.h"
+#include "broker/asio/pending_connections.h"
 #include "broker/asio/tcp_stream.h"
 #include "broker/peers/auth/peer_credentials.h"
 #include "broker/peers/auth/peer_handshake.h"
@@ -63,7 +63,7 @@ class PeerAuthenticator {
 
  private:
   struct Pending {
-    std::string host;
+    std::string address;
     ShardLoop* loop;
     std::shared_ptr<PeerLogin> login;
   };
@@ -75,9 +75,7 @@ class PeerAuthenticator {
   const std::shared_ptr<PeerCredentials> credentials_;
   const Options options_;
   ThreadPool pool_;
-  // Accessed only on shard 0.
-  std::map<uint64_t, Pending> pending_;  // In the order of arrival.
-  uint64_t next_number_ = 0;
+  PendingConnections<Pending> pending_;  // Accessed only on shard 0.
 };
 
 }  // namespace garam
