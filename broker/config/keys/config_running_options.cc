@@ -102,6 +102,8 @@ constexpr std::array kRunningOptions = {
 
 std::span<const ConfigOption> RunningOptions() { return kRunningOptions; }
 
+bool HasEffect(const ConfigOption& option) { return option.doc != kNoEffect; }
+
 const ConfigOption* FindRunningOption(std::string_view name) {
   if (const TopicOption* topic = FindTopicOptionByBrokerKey(name)) return &topic->option;
   if (std::ranges::count(kDynamicBrokerKeys, name) > 0) return FindBrokerOption(name);
