@@ -9,7 +9,6 @@
 #include <type_traits>
 #include <vector>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_split.h"
 
@@ -17,6 +16,10 @@ namespace garam {
 namespace {
 
 static_assert(!std::is_default_constructible_v<AccessRule>, "a row must state its rule");
+
+std::vector<std::string> NamesInCell(const std::string& cell) {
+  return absl::StrSplit(cell, absl::ByAnyChar(", "), absl::SkipEmpty());
+}
 
 // The table in docs/acls.md, by API.
 std::map<std::string, std::vector<AclRight>> DocumentedRights() {
@@ -32,12 +35,15 @@ std::map<std::string, std::vector<AclRight>> DocumentedRights() {
   std::map<std::string, std::vector<AclRight>> table;
   while (std::getline(page, line) && !line.empty()) {
     const std::vector<std::string> cells = absl::StrSplit(line, '|');
-    std::vector<AclRight>& rights = table[std::string(absl::StripAsciiWhitespace(cells.at(1)))];
+    std::vector<AclRight> rights;
     size_t column = 2;
     for (const AclResourceType type : kColumns) {
-      const std::vector<std::string> names =
-          absl::StrSplit(cells.at(column++), absl::ByAnyChar(", "), absl::SkipEmpty());
-      for (const std::string& name : names) rights.push_back({AclOperationNamed(name), type});
+      for (const std::string& name : NamesInCell(cells.at(column++))) {
+        rights.push_back({AclOperationNamed(name), type});
+      }
+    }
+    for (const std::string& api : NamesInCell(cells.at(1))) {
+      EXPECT_TRUE(table.emplace(api, rights).second) << api << " is in two rows";
     }
   }
   return table;
