@@ -1,11 +1,10 @@
 #include "storage/log/log.h"
 
 #include <algorithm>
-#include <iterator>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "common/check.h"
-#include "common/logging.h"
 #include "common/mutation.h"
 #include "common/records/record_batch.h"
 #include "common/status.h"
@@ -15,10 +14,6 @@
 
 namespace garam::storage {
 namespace {
-
-void LowerTo(const LogPoint& end, LogPoint& point) {
-  if (end.at.index < point.at.index) point = end;
-}
 
 std::string ParentOf(const std::string& dir) { return dir.substr(0, dir.rfind('/')); }
 
@@ -60,7 +55,7 @@ absl::StatusOr<std::unique_ptr<Log>> Log::Open(const LogEnv& env, const LogIdent
   LogRecovery recovery(env.fs, env.kv, identity.group, dir, options.index_interval_bytes);
   ASSIGN_OR_RETURN(RecoveredLog found, recovery.Run());
   auto log = std::unique_ptr<Log>(new Log(env, identity, std::move(dir), options, observer));
-  if (names.empty()) log->ops_.emplace_back().kind = WriteOp::Kind::kClaim;
+  if (names.empty()) log->queue_.Claim();
   log->Adopt(std::move(found));
   return log;
 }
@@ -108,14 +103,15 @@ absl::Status Log::SetAside(FileSystem& fs, KvStore& kv, RaftGroupId group, const
 
 Log::Log(const LogEnv& env, const LogIdentity& identity, std::string dir, const LogOptions& options,
          LogObserver& observer)
-    : env_(env),
-      identity_(identity),
-      dir_(std::move(dir)),
-      options_(options),
-      observer_(observer),
+    : context_{env, identity, std::move(dir), options, observer},
       rows_(env.kv, identity.group),
       reader_(env.kv, identity.group),
-      reaper_(env.fs, env.pool, env.home, env.clock) {}
+      pending_(env.pool, env.home),
+      ends_(context_.dir),
+      mark_(context_, {segments_, terms_, configurations_, pending_starts_}),
+      pipeline_(context_, pending_, ends_, queue_, mark_, [this] { DropSegments(); }),
+      installer_(context_, pending_, pipeline_,
+                 [this](RecoveredLog found) { TakeInstalled(std::move(found)); }) {}
 
 void Log::Adopt(RecoveredLog found) {
   terms_ = std::make_shared<TermRows>(std::move(found.terms));
@@ -127,18 +123,18 @@ void Log::Adopt(RecoveredLog found) {
   for (const SegmentPtr& segment : segments_) {
     if (segment->compacted) compacted_before_ = segment->end.index;
   }
-  if (found.mark) mark_ = found.mark->point;
+  mark_.Reset(found.mark);
   if (segments_.empty()) {
-    BeginSegment({identity_.group, LogIndex(1), Offset(0), Term(0)});
-    written_ = durable_ = appended_;
+    BeginSegment({context_.identity.group, LogIndex(1), Offset(0), Term(0)});
+    ends_.Reset(ends_.appended());
   } else {
-    appended_ = written_ = durable_ = found.end;
+    ends_.Reset(found.end);
     Segment& last = active();
     if (last.created_ms == 0 && last.end.index > last.header.base_index) {
-      last.created_ms = env_.clock.WallMs();
+      last.created_ms = context_.env.clock.WallMs();
     }
     if (last.rolled)
-      BeginSegment({identity_.group, last.end.index, last.end.offset, last.last_term});
+      BeginSegment({context_.identity.group, last.end.index, last.end.offset, last.last_term});
   }
   committed_ = whole_from() - 1;  // Or it would not be gone.
   start_offset_ = std::max(found.start.value_or(Offset(0)), segments_.front()->header.base_offset);
@@ -157,79 +153,37 @@ std::vector<SegmentInfo> Log::Segments() const {
   return segments;
 }
 
-void Log::Notify(absl::AnyInvocable<void(LogObserver&) &&> call) {
-  ++in_flight_;
-  env_.home.Post([this, call = std::move(call)]() mutable {
-    std::move(call)(observer_);
-    FlightEnded();
-  });
-}
-
-void Log::Fail(const absl::Status& status) {
-  if (!failed_.ok()) return;
-  LogError("{}: the log has failed and accepts no more writes: {}", dir_,
-           std::string(status.message()));
-  failed_ = status;
-  ops_.clear();
-  if (env_.journal != nullptr) env_.journal->Abandon(identity_.group);
-  env_.home.Cancel(flush_timer_);
-  env_.home.Cancel(retry_timer_);
-  Notify([status](LogObserver& observer) { observer.OnFailed(status); });
-}
-
-void Log::HoldWrites(const absl::Status& status) {
-  if (retry_timer_ == kNoTimer && !closing_) {
-    retry_timer_ = env_.home.PostAt(env_.clock.Mono() + kPassingErrorRetry, [this] {
-      retry_timer_ = kNoTimer;
-      MaybeStartJob();
-    });
-  }
-  if (!held_.ok()) return;
-  LogError("{}: rejecting records until this error clears: {}", dir_,
-           std::string(status.message()));
-  held_ = status;
-  Notify([status](LogObserver& observer) { observer.OnWritesHeld(status); });
-}
-
-void Log::ResumeWrites() {
-  if (held_.ok()) return;
-  LogInfo("{}: the log accepts writes again", dir_);
-  held_ = absl::OkStatus();
-  Notify([](LogObserver& observer) { observer.OnWritesResumed(); });
-}
-
 uint64_t Log::Write(LogWrite write) {
-  if (!failed_.ok()) return written_seq_;
-  GARAM_CHECK(!installing_, "{}", dir_);
-  GARAM_CHECK(write.seq > appended_seq_, "{}: write {} after {}", dir_, write.seq, appended_seq_);
-  appended_seq_ = write.seq;
+  if (pipeline_.failed()) return ends_.written_seq();
+  GARAM_CHECK(!pipeline_.paused(), "{}", context_.dir);
+  ends_.BeginWrite(write.seq);
   if (write.truncate_from && *write.truncate_from <= last_index()) {
     if (absl::Status cut = Truncate(*write.truncate_from); !cut.ok()) {
-      Fail(cut);
-      return written_seq_;
+      pipeline_.Fail(cut);
+      return ends_.written_seq();
     }
   }
   for (const LogEntry& entry : write.entries) {
     if (absl::Status appended = Append(entry); !appended.ok()) {
-      Fail(appended);
-      return written_seq_;
+      pipeline_.Fail(appended);
+      return ends_.written_seq();
     }
   }
-  if (MayWriteInline()) WriteInline();
-  MaybeStartJob();
-  return written_seq_;
+  pipeline_.Write();
+  return ends_.written_seq();
 }
 
 absl::Status Log::CheckEntry(const LogEntry& entry) const {
   const char* wrong = nullptr;
-  if (entry.index != appended_.at.index) wrong = "its index does not follow the last entry's";
+  if (entry.index != ends_.appended().at.index)
+    wrong = "its index does not follow the last entry's";
   if (entry.term < segments_.back()->last_term) wrong = "its term is older than the last entry's";
   if (entry.kind == EntryKind::kBatch && wrong == nullptr) {
     const RecordBatchView batch(entry.bytes.data());
     if (entry.bytes.size() < RecordBatchView::kHeaderBytes ||
         batch.size_bytes() != entry.bytes.size() || batch.magic() != RecordBatchView::kMagic) {
       wrong = "it is not exactly one record batch";
-    } else if (batch.base_offset() != appended_.at.offset || batch.last_offset_delta() < 0) {
+    } else if (batch.base_offset() != ends_.appended().at.offset || batch.last_offset_delta() < 0) {
       wrong = "its base offset is not the log end offset";
     } else if (batch.leader_epoch() != entry.term) {
       wrong = "its leader epoch differs from its term";
@@ -239,23 +193,24 @@ absl::Status Log::CheckEntry(const LogEntry& entry) const {
     wrong = "it contains no valid log start offset";
   }
   if (wrong == nullptr) return absl::OkStatus();
-  return MakeError(Errc::kStorage, absl::StatusCode::kInternal,
-                   absl::StrCat(dir_, ": entry ", entry.index.value(), " was rejected: ", wrong));
+  return MakeError(
+      Errc::kStorage, absl::StatusCode::kInternal,
+      absl::StrCat(context_.dir, ": entry ", entry.index.value(), " was rejected: ", wrong));
 }
 
 absl::Status Log::Append(const LogEntry& entry) {
   RETURN_IF_ERROR(CheckEntry(entry));
   Segment& segment = active();
   GARAM_CHECK(!segment.rolled && !segment.sealed && segment.end.index == entry.index,
-              "{}: entry {}, but the active segment ends before {}", dir_, entry.index.value(),
-              segment.end.index.value());
-  const Bytes bytes = FrameOfEntry(entry, appended_.at.offset);
+              "{}: entry {}, but the active segment ends before {}", context_.dir,
+              entry.index.value(), segment.end.index.value());
+  const Bytes bytes = FrameOfEntry(entry, ends_.appended().at.offset);
   Frame frame;
   PeekFrame(bytes.view(), /*last=*/true, &frame);
   if (terms_->rows().empty() || terms_->rows().back().term != entry.term) {
     // Readers hold the old ones.
     auto terms = std::make_shared<TermRows>(*terms_);
-    terms->Append(entry.term, entry.index, appended_.at.offset);
+    terms->Append(entry.term, entry.index, ends_.appended().at.offset);
     terms_ = std::move(terms);
   }
   if (entry.kind == EntryKind::kConfiguration) {
@@ -263,23 +218,21 @@ absl::Status Log::Append(const LogEntry& entry) {
   } else if (entry.kind == EntryKind::kSetLogStart) {
     pending_starts_.push_back({entry.index, *DecodeLogStart(entry.bytes.view())});
   }
-  unwritten_.push_back(appended_);
-  QueueAppend(segment.file, appended_.at.position, bytes);
-  segment.index->Note(appended_.at, options_.index_interval_bytes);
-  segment.modified_ms = env_.clock.WallMs();
+  queue_.Append(segment.file, ends_.appended().at.position, bytes);
+  segment.index->Note(ends_.appended().at, context_.options.index_interval_bytes);
+  segment.modified_ms = context_.env.clock.WallMs();
   if (segment.created_ms == 0) segment.created_ms = segment.modified_ms;
   if (frame.batch && segment.end.offset == segment.header.base_offset) {
     segment.first_timestamp_ms = RecordBatchView(frame.at).max_timestamp_ms();
   }
-  dirty_bytes_ += frame.size;
-  dirty_records_ += appended_.at.After(frame).offset - appended_.at.offset;
-  appended_.at = appended_.at.After(frame);
-  segment.end = appended_.at;
+  ends_.Append(frame);
+  segment.end = ends_.appended().at;
   segment.last_term = entry.term;
   if (entry.kind == EntryKind::kRoll) {
     segment.rolled = true;
-    LeaveJournal();
-    BeginSegment({identity_.group, appended_.at.index, appended_.at.offset, entry.term});
+    pipeline_.OnRolled();
+    BeginSegment({context_.identity.group, ends_.appended().at.index, ends_.appended().at.offset,
+                  entry.term});
   }
   return absl::OkStatus();
 }
@@ -289,7 +242,7 @@ void Log::BeginSegment(const SegmentHeader& header) {
     const Segment& previous = active();
     GARAM_CHECK(previous.rolled && previous.end.index == header.base_index &&
                     previous.end.offset == header.base_offset,
-                "{}: new segment at offset {}, but the previous one ends at {}", dir_,
+                "{}: new segment at offset {}, but the previous one ends at {}", context_.dir,
                 header.base_offset.value(), previous.end.offset.value());
   }
   const bool taken = std::any_of(segments_.begin(), segments_.end(), [&](const SegmentPtr& other) {
@@ -297,58 +250,15 @@ void Log::BeginSegment(const SegmentHeader& header) {
   });
   auto segment = std::make_shared<Segment>();
   segment->file = std::make_shared<SegmentFile>(
-      env_.fs, absl::StrCat(dir_, "/", SegmentFileName(header, taken)));
+      context_.env.fs, absl::StrCat(context_.dir, "/", SegmentFileName(header, taken)));
   segment->header = header;
   segment->end = FirstPoint(header);
   segment->last_term = header.term_before;
   segment->index = std::make_shared<SegmentIndex>(segment->end);
   segments_.push_back(segment);
-  appended_ = {header.base_index, segment->end};
-  WriteOp create;
-  create.kind = WriteOp::Kind::kCreate;
-  create.file = segment->file;
-  ops_.push_back(std::move(create));
-  QueueAppend(segment->file, 0, EncodeHeader(header));
-}
-
-void Log::QueueAppend(const std::shared_ptr<SegmentFile>& file, int64_t position, Bytes bytes) {
-  if (ops_.empty() || ops_.back().kind != WriteOp::Kind::kAppend || ops_.back().file != file ||
-      ops_.back().position + static_cast<int64_t>(ops_.back().bytes) != position) {
-    WriteOp op;
-    op.kind = WriteOp::Kind::kAppend;
-    op.file = file;
-    op.position = position;
-    ops_.push_back(std::move(op));
-  }
-  ops_.back().bytes += bytes.size();
-  ops_.back().pieces.push_back(std::move(bytes));
-}
-
-bool Log::MayWriteInline() const {
-  if (ModeF() || installing_ || !held_.ok() || (flight_ && flight_->writes)) return false;
-  if (ops_.empty()) return true;
-  const WriteOp& op = ops_.front();
-  if (ops_.size() != 1 || op.kind != WriteOp::Kind::kAppend) return false;
-  return op.file->IsOpen() && op.file->Reserved(op.position + static_cast<int64_t>(op.bytes)) &&
-         dirty_bytes_ <= options_.inline_dirty_bytes_max;
-}
-
-void Log::WriteInline() {
-  if (!ops_.empty()) {
-    const WriteOp& op = ops_.front();
-    std::vector<std::string_view> pieces;
-    pieces.reserve(op.pieces.size());
-    for (const Bytes& piece : op.pieces) pieces.push_back(piece.view());
-    if (absl::Status status = op.file->GetIfOpen()->Write(op.position, pieces); !status.ok()) {
-      return IsPassing(status) ? HoldWrites(status) : Fail(status);
-    }
-    if (std::find(dirty_.begin(), dirty_.end(), op.file) == dirty_.end()) {
-      dirty_.push_back(op.file);
-    }
-    ops_.clear();
-  }
-  MoveWritten(appended_, appended_seq_);
-  ArmFlushTimer();
+  ends_.BeginSegment({header.base_index, segment->end});
+  queue_.Create(segment->file);
+  queue_.Append(segment->file, 0, EncodeHeader(header));
 }
 
 absl::StatusOr<SegmentPoint> Log::Walk(const Segment& segment, SegmentPoint at,
@@ -373,14 +283,12 @@ absl::StatusOr<SegmentPoint> Log::Walk(const Segment& segment, SegmentPoint at,
 }
 
 absl::StatusOr<LogPoint> Log::Locate(LogIndex index) {
-  if (!unwritten_.empty() && index >= unwritten_.front().at.index) {
-    return unwritten_[static_cast<size_t>(index - unwritten_.front().at.index)];
-  }
+  if (const std::optional<LogPoint> unwritten = ends_.FindUnwritten(index)) return *unwritten;
   const Segment& segment = *segments_[SegmentOfIndex(index)];
   if (segment.sealed) {
-    return MakeError(
-        Errc::kStorage, absl::StatusCode::kInternal,
-        absl::StrCat(dir_, ": cannot truncate the sealed segment of entry ", index.value()));
+    return MakeError(Errc::kStorage, absl::StatusCode::kInternal,
+                     absl::StrCat(context_.dir, ": cannot truncate the sealed segment of entry ",
+                                  index.value()));
   }
   const auto reached = [index](const SegmentPoint& point) { return point.index >= index; };
   ASSIGN_OR_RETURN(SegmentPoint at, Walk(segment, segment.index->FindIndex(index), reached));
@@ -401,32 +309,26 @@ LogIndex Log::LastPermanentIndex() {
 absl::Status Log::Truncate(LogIndex from) {
   if (from <= committed_ || from < first_index()) {
     return MakeError(Errc::kStorage, absl::StatusCode::kInternal,
-                     absl::StrCat(dir_, ": cannot truncate from entry ", from.value(),
+                     absl::StrCat(context_.dir, ": cannot truncate from entry ", from.value(),
                                   ": the log is committed up to entry ", committed_.value()));
   }
   ASSIGN_OR_RETURN(LogPoint end, Locate(from));
   ++truncations_;
   cursors_.clear();
-  if (flight_) {
-    // The running job may write its mark above the cut: take it as written and lower it after.
-    ApplyMark(*flight_);
-    LowerTo(end, flight_->end);
-  }
+  // The running job may write its mark above the cut: take it as written and lower it after.
+  mark_.Confirm();
   auto terms = std::make_shared<TermRows>(*terms_);
   terms->TruncateFrom(from);
   terms_ = std::move(terms);
   TruncateRows(configurations_, from);
   TruncateRows(pending_starts_, from);
-  std::vector<WriteOp> removals;
+  std::vector<std::shared_ptr<SegmentFile>> removed;
   while (active().header.base_index > end.segment_base) {
-    WriteOp op;
-    op.kind = WriteOp::Kind::kRemove;
-    op.file = active().file;
-    removals.push_back(std::move(op));
+    removed.push_back(active().file);
     segments_.pop_back();
   }
   Segment& segment = active();
-  GARAM_CHECK(!segment.sealed, "{}: truncation from entry {}", dir_, from.value());
+  GARAM_CHECK(!segment.sealed, "{}: truncation from entry {}", context_.dir, from.value());
   segment.rolled = false;
   segment.end = end.at;
   segment.last_term =
@@ -434,38 +336,135 @@ absl::Status Log::Truncate(LogIndex from) {
   if (end.at.offset == segment.header.base_offset) segment.first_timestamp_ms = -1;
   segment.index->TruncateFrom(from);
   segment.index_rows = std::min(segment.index_rows, segment.index->rows().size());
-  if (!Mutated(Mutation::kJournalOutlivesTruncation)) LeaveJournal();
-  StageLoweredMark(end);
-  std::move(removals.begin(), removals.end(), std::back_inserter(ops_));
-  WriteOp cut;
-  cut.kind = WriteOp::Kind::kTruncate;
-  cut.file = segment.file;
-  cut.position = end.at.position;
-  ops_.push_back(std::move(cut));
-  appended_ = end;
-  LowerTo(end, written_);
-  LowerTo(end, durable_);
-  while (!unwritten_.empty() && unwritten_.back().at.index >= from) unwritten_.pop_back();
+  pipeline_.OnTruncated(end);
+  if (mark_.index() > end.at.index) mark_.Lower(end, queue_.Rows());
+  for (std::shared_ptr<SegmentFile>& file : removed) queue_.Remove(std::move(file));
+  queue_.Truncate(segment.file, end.at.position);
+  ends_.Truncate(from, end);
   return absl::OkStatus();
 }
 
-void Log::StageLoweredMark(const LogPoint& end) {
-  if (!mark_ || mark_->at.index <= end.at.index) return;
-  // Before a byte below the mark changes, the mark must not vouch for it any more; and the index
-  // rows above the cut go with it.
-  Segment& segment = active();
-  WriteOp op;
-  op.kind = WriteOp::Kind::kRows;
-  rows_.StageDropUnsealedFrom(end.segment_base, op.rows);
-  segment.index_rows = segment.index->rows().size();
-  segment.index_pieces = 1;
-  rows_.StagePiece(end.segment_base, 0, segment.index->Encode(1, segment.index_rows), op.rows);
-  rows_.StageTerms(*terms_, end.at.index, op.rows);
-  rows_.StageConfigurations(configurations_, end.at.index, op.rows);
-  rows_.StagePendingStarts(pending_starts_, end.at.index, op.rows);
-  rows_.StageMark({end, segment.index_pieces, segment.created_ms}, op.rows);
-  mark_ = end;
-  ops_.push_back(std::move(op));
+void Log::Flush() { pipeline_.Flush(); }
+
+void Log::SetOptions(const LogOptions& options) {
+  context_.options = options;
+  pipeline_.OnOptionsChanged();
+}
+
+void Log::OnCommitted(LogIndex index) {
+  committed_ = std::max(committed_, index);
+  if (pipeline_.failed()) return;
+  SealCommitted();
+  const bool moved = ApplyStarts();
+  const bool dropped = DropSegments();
+  if (moved || dropped) pipeline_.MaybeStartJob();
+  // Not before the disk has it: a loss of power would leave neither the old one nor the new one.
+  // And a manifest wants the one at its end.
+  DropReplacedRows(configurations_, std::min(LastSealedIndex(), durable_index()));
+}
+
+void Log::SealCommitted() {
+  bool sealed = false;
+  size_t first = segments_.size() - 1;
+  while (first > 0 && !segments_[first - 1]->sealed) --first;
+  for (size_t i = first; i + 1 < segments_.size(); ++i) {
+    if (segments_[i]->end.index - 1 > committed_) break;
+    QueueSeal(*segments_[i]);
+    sealed = true;
+  }
+  if (!sealed) return;
+  pipeline_.RequestSync();
+  pipeline_.MaybeStartJob();
+}
+
+void Log::QueueSeal(Segment& segment) {
+  GARAM_CHECK(segment.rolled && segment.end.index - 1 <= committed_,
+              "{}: sealing up to entry {}, commit index {}", context_.dir,
+              segment.end.index.value() - 1, committed_.value());
+  queue_.Append(segment.file, segment.end.position, EncodeFooter(FooterOf(segment)));
+  segment.sealed = true;
+  // What was reserved behind it goes back.
+  queue_.Truncate(segment.file, segment.size_bytes());
+  queue_.SaveIndex(segment);
+  loaded_.push_back(segment.header.base_index);
+  TrimIndexes();
+}
+
+// What is committed is the same everywhere, so every replica drops the same records.
+// Whether the log start has moved.
+bool Log::ApplyStarts() {
+  Offset start = start_offset_;
+  const LogIndex through = Mutated(Mutation::kStartBeforeCommit) ? last_index() : committed_;
+  while (!pending_starts_.empty() && pending_starts_.front().index <= through) {
+    start = std::max(start, pending_starts_.front().start);
+    pending_starts_.erase(pending_starts_.begin());
+  }
+  start = std::min(start, ends_.appended().at.offset);
+  if (start <= start_offset_) return false;
+  AdvanceStart(start);
+  return true;
+}
+
+void Log::DropBefore(LogIndex index) {
+  if (pipeline_.failed() || index <= drop_before_) return;
+  drop_before_ = index;
+  DropSegments();
+  pipeline_.MaybeStartJob();
+}
+
+void Log::KeepFrom(LogIndex index) {
+  const bool raised = keep_from_ && index > *keep_from_;
+  keep_from_ = index;
+  if (pipeline_.failed() || !raised) return;
+  DropSegments();
+  pipeline_.MaybeStartJob();
+}
+
+// Sets the log start offset and queues a synced write of it.
+void Log::AdvanceStart(Offset start) {
+  GARAM_CHECK(start >= start_offset_, "{}: log start offset {} would become {}", context_.dir,
+              start_offset_.value(), start.value());
+  start_offset_ = start;
+  rows_.StageStart(start_offset_, queue_.Rows());
+}
+
+// Whole sealed segments that nobody needs go, once the mark and the rows beside it speak for them:
+// terms and configurations of what they held are nowhere else. After a start the log start is known
+// before it is known again what is committed; a leader has to have all above that. Whether one has
+// gone.
+bool Log::DropSegments() {
+  size_t count = 0;
+  bool awaits_mark = false;
+  while (count + 1 < segments_.size() && segments_[count]->sealed && !awaits_mark) {
+    const SegmentPoint& end = segments_[count]->end;
+    const bool below_start = start_offset_ > Offset(0) && end.offset <= start_offset_;
+    if (!below_start && end.index > drop_before_) break;
+    if (end.index > std::min(keep_from_.value_or(end.index), committed_ + 1)) break;
+    awaits_mark = end.index > mark_.index();
+    if (!awaits_mark) ++count;
+  }
+  mark_.set_awaited(awaits_mark);
+  if (awaits_mark) pipeline_.RequestSync();
+  if (count == 0) return false;
+  const SegmentHeader& first_kept = segments_[count]->header;
+  GARAM_CHECK(first_kept.base_index <= committed_ + 1,
+              "{}: deleting entries before {}, commit index {}", context_.dir,
+              first_kept.base_index.value(), committed_.value());
+  // Says that the first segments are gone on purpose, and is synced, with the mark before it.
+  AdvanceStart(std::max(start_offset_, first_kept.base_offset));
+  for (size_t i = 0; i < count; ++i) {
+    queue_.GiveUp(segments_[i]->file);
+    rows_.StageDropSealed(segments_[i]->header.base_index, queue_.Rows());
+  }
+  segments_.erase(segments_.begin(), segments_.begin() + static_cast<std::ptrdiff_t>(count));
+  auto terms = std::make_shared<TermRows>(*terms_);
+  terms->DropBefore(first_index());
+  terms_ = std::move(terms);
+  return true;
+}
+
+void Log::Close(absl::AnyInvocable<void() &&> done) {
+  pipeline_.Close(active(), first_index(), std::move(done));
 }
 
 }  // namespace garam::storage

@@ -13,6 +13,10 @@
 // A truncation lowers every end at once. A job that runs meanwhile does not raise them again
 // (docs/design/raft-pitfalls.md, 8 and 9).
 //
+// Log keeps the segments and their entries. It moves the appended end (LogEnds) and queues the
+// operations (WriteQueue). WritePipeline executes them, MarkWriter keeps the durable mark, and
+// LogInstaller replaces the log with a copy.
+//
 // Threads:   everything on `env.home`, but for the static functions, which block and may run
 //            elsewhere. A read may complete inside the call that asked for it.
 // Ownership: owns its files. What `env` refers to and the observer must outlive it. Close before
@@ -44,15 +48,21 @@
 #include "common/types/term_rows.h"
 #include "storage/files/file_reaper.h"
 #include "storage/format/manifest.h"
+#include "storage/log/log_context.h"
+#include "storage/log/log_ends.h"
 #include "storage/log/log_identity.h"
+#include "storage/log/log_installer.h"
 #include "storage/log/log_reader.h"
 #include "storage/log/log_recovery.h"
 #include "storage/log/log_rows.h"
 #include "storage/log/log_types.h"
+#include "storage/log/mark_writer.h"
+#include "storage/log/pending_work.h"
 #include "storage/log/segment.h"
 #include "storage/log/segment_info.h"
 #include "storage/log/segment_install.h"
-#include "storage/log/write_job.h"
+#include "storage/log/write_pipeline.h"
+#include "storage/log/write_queue.h"
 
 namespace garam::storage {
 
@@ -88,19 +98,19 @@ class Log {
   Log(const Log&) = delete;
   Log& operator=(const Log&) = delete;
 
-  const std::string& dir() const { return dir_; }
-  const LogIdentity& identity() const { return identity_; }
+  const std::string& dir() const { return context_.dir; }
+  const LogIdentity& identity() const { return context_.identity; }
   // The first entry still held; last_index() + 1 if there is none.
   LogIndex first_index() const { return segments_.front()->header.base_index; }
   // From here on every entry is there as it was appended. Below, compaction has made gaps.
   LogIndex whole_from() const { return std::max(first_index(), compacted_before_); }
   // Ends of the appended log.
-  LogIndex last_index() const { return appended_.at.index - 1; }
-  Offset next_offset() const { return appended_.at.offset; }
+  LogIndex last_index() const { return ends_.appended().at.index - 1; }
+  Offset next_offset() const { return ends_.appended().at.offset; }
   // Ends of what reads see.
-  LogIndex written_index() const { return written_.at.index - 1; }
-  Offset written_offset() const { return written_.at.offset; }
-  LogIndex durable_index() const { return durable_.at.index - 1; }
+  LogIndex written_index() const { return ends_.written().at.index - 1; }
+  Offset written_offset() const { return ends_.written().at.offset; }
+  LogIndex durable_index() const { return ends_.durable().at.index - 1; }
   // The first offset that is served.
   Offset start_offset() const { return start_offset_; }
   // Of the appended log, down to the term just before first_index().
@@ -116,9 +126,9 @@ class Log {
   // In order; the last one is what is appended to.
   std::vector<SegmentInfo> Segments() const;
   SegmentInfo last_segment() const { return InfoOf(*segments_.back()); }
-  const LogOptions& options() const { return options_; }
+  const LogOptions& options() const { return context_.options; }
   // Ok, what holds writes up (IsPassing), or the error that failed the log.
-  absl::Status status() const { return failed_.ok() ? held_ : failed_; }
+  absl::Status status() const { return pipeline_.status(); }
 
   // Takes the write in. Returns the highest seq that is in the files when it returns; for every
   // seq above that, OnWritten follows.
@@ -192,73 +202,36 @@ class Log {
  private:
   using SegmentPtr = std::shared_ptr<Segment>;
   using ResultDone = absl::AnyInvocable<void(absl::StatusOr<ReadResult>) &&>;
-  // How far a job, once done, brings the log.
-  struct Flight {
-    bool writes = false;  // Else it only syncs, and inline writes may go on beside it.
-    bool sync = false;
-    uint64_t seq = 0;
-    LogPoint end;
-    size_t bytes = 0;     // Unsynced ones that the sync covers,
-    int64_t records = 0;  // and their records.
-    std::optional<LogPoint> mark;
-    // Of segments whose rows the mark's batch holds: how many rows are stored then.
-    std::vector<std::pair<SegmentPtr, size_t>> indexed;
-  };
 
   Log(const LogEnv& env, const LogIdentity& identity, std::string dir, const LogOptions& options,
       LogObserver& observer);
   // Takes over what recovery found.
   void Adopt(RecoveredLog found);
 
-  // log.cc: the write path.
-  bool ModeF() const { return options_.flush_messages <= 1; }
+  // log.cc: appends and truncations.
   Segment& active() { return *segments_.back(); }
   absl::Status Truncate(LogIndex from);
   absl::StatusOr<LogPoint> Locate(LogIndex index);
   // The first point from `at` on that satisfies `reached`.
   absl::StatusOr<SegmentPoint> Walk(const Segment& segment, SegmentPoint at,
                                     absl::FunctionRef<bool(const SegmentPoint&)> reached);
-  void StageLoweredMark(const LogPoint& end);
-  void ApplyMark(Flight& flight);
   absl::Status Append(const LogEntry& entry);
   absl::Status CheckEntry(const LogEntry& entry) const;
   void BeginSegment(const SegmentHeader& header);
-  void QueueAppend(const std::shared_ptr<SegmentFile>& file, int64_t position, Bytes bytes);
-  void WriteInline();
-  bool MayWriteInline() const;
-  void Notify(absl::AnyInvocable<void(LogObserver&) &&> call);
-  void HoldWrites(const absl::Status& status);
-  void ResumeWrites();
-  void Fail(const absl::Status& status);
 
-  // log_jobs.cc: jobs, syncs, marks, the end.
-  void MaybeStartJob();
-  void StartJob(bool sync);
-  bool MayUseJournal() const;
-  void SubmitToJournal(std::unique_ptr<WriteJob> job);
-  void LeaveJournal();
-  void StageMark(WriteJob& job, Flight& flight);
-  void FinishJob(std::unique_ptr<WriteJob> job, const absl::Status& status);
-  void JobSucceeded(Flight flight);
-  void MoveWritten(const LogPoint& end, uint64_t seq);
-  void ArmFlushTimer();
+  // log.cc: the effects of a commit.
   void SealCommitted();
   void QueueSeal(Segment& segment);
-  LogIndex LastSealedIndex() const;
   bool ApplyStarts();
   void AdvanceStart(Offset start);
   bool DropSegments();
-  void MaybeFinishClose();
-  void FlightEnded();
 
   // log_compaction.cc.
+  bool AcceptsCompaction() const;
   absl::StatusOr<size_t> FindReplaced(const CleanedSegment& cleaned) const;
-  void SaveClean();
 
   // log_install.cc.
-  void MaybeStartInstall();
-  absl::StatusOr<RecoveredLog> CarryOut(int32_t index_interval_bytes) const;
-  void FinishInstall(bool changed, absl::StatusOr<RecoveredLog> found, InstallDone done);
+  LogIndex LastSealedIndex() const;
   static absl::StatusOr<Bytes> ReadPiece(SegmentFile& segment, int64_t position, size_t count);
   void TakeInstalled(RecoveredLog found);
 
@@ -278,14 +251,10 @@ class Log {
   enum class Rounding { kDown, kUp };  // To a row of the index.
   int64_t PositionOf(Offset offset, Rounding rounding) const;
 
-  const LogEnv env_;
-  const LogIdentity identity_;
-  const std::string dir_;
-  LogOptions options_;
-  LogObserver& observer_;
+  LogContext context_;
   LogRows rows_;
   LogReader reader_;
-  FileReaper reaper_;
+  PendingWork pending_;
 
   std::vector<SegmentPtr> segments_;  // Never empty after Adopt.
   std::shared_ptr<const TermRows> terms_ = std::make_shared<TermRows>();
@@ -293,48 +262,20 @@ class Log {
   LogStartRows pending_starts_;
   LogIndex drop_before_;               // See DropBefore.
   std::optional<LogIndex> keep_from_;  // See KeepFrom.
-  bool drop_waits_ = false;            // For the mark.
   Offset start_offset_;
   LogIndex compacted_before_;  // See whole_from.
   CleanPoint clean_;
   LogIndex committed_;
 
-  // The three ends. `at.index` is that of the first entry beyond.
-  LogPoint appended_;
-  LogPoint written_;
-  LogPoint durable_;
-  uint64_t appended_seq_ = 0;
-  uint64_t written_seq_ = 0;
-  uint64_t durable_seq_ = 0;
-  // Places of the entries that are appended and not written, oldest first.
-  std::deque<LogPoint> unwritten_;
+  // These refer to members above them, so the order matters.
+  LogEnds ends_;
+  WriteQueue queue_;
+  MarkWriter mark_;
+  WritePipeline pipeline_;
+  LogInstaller installer_;
 
-  std::deque<WriteOp> ops_;
-  std::vector<std::shared_ptr<SegmentFile>> dirty_;  // Files with bytes that no job has taken.
-  std::vector<SealedIndex> sealed_indexes_;
-  size_t dirty_bytes_ = 0;
-  int64_t dirty_records_ = 0;
-  bool sync_wanted_ = false;
-  std::optional<Flight> flight_;
-  uint64_t journal_token_ = 0;  // The token is 0 while the journal has no record of this log.
-  TimerId flush_timer_ = kNoTimer;
-  TimerId retry_timer_ = kNoTimer;
-
-  std::optional<LogPoint> mark_;  // What the key-value store has, or surely will have.
-  MonoTime mark_at_;
-
-  absl::Status failed_;
-  absl::Status held_;
-  size_t in_flight_ = 0;      // Jobs, reads and posted calls that will come back.
   uint64_t truncations_ = 0;  // Changes after which reads begin anew.
   bool damage_told_ = false;
-  absl::AnyInvocable<void() &&> closed_;
-  bool closing_ = false;
-  // An install that waits for the running job to end; no job starts until it is done.
-  std::unique_ptr<SegmentInstall> install_;
-  InstallDone install_done_;
-  bool installing_ = false;
-
   std::deque<LogPoint> cursors_;  // Where the last reads stopped; the next ones begin there.
   std::deque<LogIndex> loaded_;   // Sealed segments whose index is in memory, oldest first.
 };

@@ -13,8 +13,8 @@ std::vector<SealedSegment> Log::SealedSegments() const {
   std::vector<SealedSegment> sealed;
   for (const SegmentPtr& segment : segments_) {
     // Above the mark a restart reads every frame, and where the mark is it has places by heart.
-    const bool below_mark = mark_ && segment->end.index <= mark_->at.index &&
-                            segment->header.base_index < mark_->segment_base;
+    const bool below_mark = mark_.point() && segment->end.index <= mark_.index() &&
+                            segment->header.base_index < mark_.point()->segment_base;
     if (!segment->sealed || !below_mark) break;
     sealed.push_back({segment->header, segment->end, segment->last_term, segment->size_bytes(),
                       segment->compacted, segment->file});
@@ -29,25 +29,22 @@ LogIndex Log::SealedBefore(LogIndex index) const {
   return LogIndex(0);
 }
 
-void Log::SetCleanPoint(const CleanPoint& clean) {
-  if (!failed_.ok() || closing_ || installing_) return;
-  clean_ = clean;
-  SaveClean();
-  MaybeStartJob();
+bool Log::AcceptsCompaction() const {
+  return !pipeline_.failed() && !pipeline_.closing() && !pipeline_.paused();
 }
 
-void Log::SaveClean() {
-  WriteOp row;
-  row.kind = WriteOp::Kind::kRows;
-  rows_.StageClean(clean_, row.rows);
-  ops_.push_back(std::move(row));
+void Log::SetCleanPoint(const CleanPoint& clean) {
+  if (!AcceptsCompaction()) return;
+  clean_ = clean;
+  rows_.StageClean(clean_, queue_.Rows());
+  pipeline_.MaybeStartJob();
 }
 
 // The first of the segments that `cleaned` replaces.
 absl::StatusOr<size_t> Log::FindReplaced(const CleanedSegment& cleaned) const {
-  if (!failed_.ok() || closing_ || installing_) {
+  if (!AcceptsCompaction()) {
     return absl::AbortedError(
-        absl::StrCat(dir_, ": the log has failed, or is being closed or replaced"));
+        absl::StrCat(context_.dir, ": the log has failed, or is being closed or replaced"));
   }
   const size_t first = SegmentOfIndex(cleaned.header.base_index);
   const std::vector<SealedSegment> sealed = SealedSegments();
@@ -59,7 +56,7 @@ absl::StatusOr<size_t> Log::FindReplaced(const CleanedSegment& cleaned) const {
                  [](const auto& file, const SealedSegment& own) { return file == own.file; });
   if (there) return first;
   return absl::AbortedError(
-      absl::StrCat(dir_, ": the compacted segments have been deleted or replaced"));
+      absl::StrCat(context_.dir, ": the compacted segments have been deleted or replaced"));
 }
 
 absl::Status Log::Replace(CleanedSegment cleaned) {
@@ -69,11 +66,11 @@ absl::Status Log::Replace(CleanedSegment cleaned) {
   GARAM_CHECK(cleaned.header == segments_[first]->header &&
                   cleaned.end.index == replaced_end.index &&
                   cleaned.end.offset == replaced_end.offset,
-              "{}: offsets [{}, {}) would replace [{}, {})", dir_,
+              "{}: offsets [{}, {}) would replace [{}, {})", context_.dir,
               cleaned.header.base_offset.value(), cleaned.end.offset.value(),
               segments_[first]->header.base_offset.value(), replaced_end.offset.value());
   auto segment = std::make_shared<Segment>();
-  segment->file = std::make_shared<SegmentFile>(env_.fs, cleaned.replaces.front()->path(),
+  segment->file = std::make_shared<SegmentFile>(context_.env.fs, cleaned.replaces.front()->path(),
                                                 std::move(cleaned.file));
   segment->header = cleaned.header;
   segment->end = cleaned.end;
@@ -82,13 +79,8 @@ absl::Status Log::Replace(CleanedSegment cleaned) {
   segment->modified_ms = segments_[first + cleaned.replaces.size() - 1]->modified_ms;
   segment->index = std::move(cleaned.index);
   // The row is synced, and the mark with it: a restart must not look for its places in there.
-  SaveClean();
-  WriteOp replace;
-  replace.kind = WriteOp::Kind::kReplace;
-  replace.file = segment->file;
-  replace.from = std::move(cleaned.path);
-  replace.replaced = cleaned.replaces.front();
-  ops_.push_back(std::move(replace));
+  rows_.StageClean(clean_, queue_.Rows());
+  queue_.Replace(segment->file, std::move(cleaned.path), cleaned.replaces.front());
   const auto begin = segments_.begin() + static_cast<std::ptrdiff_t>(first);
   const auto end = begin + static_cast<std::ptrdiff_t>(cleaned.replaces.size());
   for (auto old = begin; old != end; ++old) {
@@ -97,23 +89,17 @@ absl::Status Log::Replace(CleanedSegment cleaned) {
     });
     std::erase(loaded_, (*old)->header.base_index);
     if (old == begin) continue;
-    WriteOp removal;
-    removal.kind = WriteOp::Kind::kRemove;
-    removal.file = (*old)->file;
-    ops_.push_back(std::move(removal));
-    WriteOp index;
-    index.kind = WriteOp::Kind::kRows;
-    rows_.StageDropSealed((*old)->header.base_index, index.rows);
-    ops_.push_back(std::move(index));
+    queue_.Remove((*old)->file);
+    rows_.StageDropSealed((*old)->header.base_index, queue_.Rows());
   }
-  sealed_indexes_.push_back({segment->header.base_index, segment->index_stamp(), segment->index});
+  queue_.SaveIndex(*segment);
   loaded_.push_back(segment->header.base_index);
   compacted_before_ = std::max(compacted_before_, segment->end.index);
   *begin = std::move(segment);
   segments_.erase(begin + 1, end);
   TrimIndexes();
   ++truncations_;
-  MaybeStartJob();
+  pipeline_.MaybeStartJob();
   return absl::OkStatus();
 }
 

@@ -39,8 +39,8 @@ SegmentView Log::ViewOf(const Segment& segment) const {
   view.file = segment.file;
   view.header = segment.header;
   SegmentPoint end = segment.end;
-  if (segment.header.base_index == written_.segment_base) end = written_.at;
-  if (segment.header.base_index > written_.segment_base) end = FirstPoint(segment.header);
+  if (segment.header.base_index == ends_.written().segment_base) end = ends_.written().at;
+  if (segment.header.base_index > ends_.written().segment_base) end = FirstPoint(segment.header);
   view.end_position = end.position;
   if (segment.sealed) view.index = segment.index;
   view.stamp = segment.index_stamp();
@@ -71,14 +71,10 @@ void Log::Run(std::shared_ptr<ReadPlan> plan, ResultDone done) {
 
 void Log::RunOnPool(std::shared_ptr<ReadPlan> plan, ResultDone done) {
   plan->terms = terms_;
-  ++in_flight_;
-  env_.pool.Submit([this, plan = std::move(plan), done = std::move(done)]() mutable {
-    absl::StatusOr<ReadResult> read = reader_.Execute(*plan, IoMode::kWait);
-    env_.home.Post([this, read = std::move(read), done = std::move(done)]() mutable {
-      Finish(std::move(read), std::move(done));
-      FlightEnded();
-    });
-  });
+  pending_.Submit([this, plan = std::move(plan)] { return reader_.Execute(*plan, IoMode::kWait); },
+                  [this, done = std::move(done)](absl::StatusOr<ReadResult>&& read) mutable {
+                    Finish(std::move(read), std::move(done));
+                  });
 }
 
 void Log::Finish(absl::StatusOr<ReadResult> result, ResultDone done) {
@@ -92,7 +88,7 @@ void Log::Finish(absl::StatusOr<ReadResult> result, ResultDone done) {
 
 absl::Status Log::ReadFailed(const absl::Status& status) {
   if (IsDamaged(status) && !std::exchange(damage_told_, true)) {
-    Notify([status](LogObserver& observer) { observer.OnDamaged(status); });
+    pending_.Post([this, status] { context_.observer.OnDamaged(status); });
   }
   return status;
 }
