@@ -7,6 +7,7 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/strings/str_cat.h"
+#include "common/check.h"
 #include "common/crc32c.h"
 #include "common/endian.h"
 #include "common/logging.h"
@@ -43,6 +44,7 @@ void EncodeRecord(uint64_t token, const WriteOp& op, std::string& to) {
   StoreBigEndian<int64_t>(&to[at + 12], op.position);
   StoreBigEndian<uint32_t>(&to[at + 20], static_cast<uint32_t>(op.bytes));
   for (const Bytes& piece : op.pieces) to.append(piece.view());
+  GARAM_CHECK(to.size() - at == kRecordHeaderBytes + op.bytes, "{}", op.file->path());
   StoreBigEndian<uint32_t>(&to[at], Crc32c(std::string_view(to).substr(at + 4)));
 }
 
@@ -164,19 +166,28 @@ bool AppendJournal::Accepts(size_t bytes) const {
 }
 
 void AppendJournal::Submit(Append append) {
-  waiting_bytes_ += static_cast<int64_t>(append.job->ops.front().bytes);
+  // A record describes one append, and the job must leave the fsync to the journal.
+  const WriteJob& job = *append.job;
+  GARAM_CHECK(append.token != 0 && !job.sync && job.ops.size() == 1);
+  const WriteOp& op = job.ops.front();
+  GARAM_CHECK(op.kind == WriteOp::Kind::kAppend && op.bytes <= kAppendBytesMax);
+  waiting_bytes_ += static_cast<int64_t>(op.bytes);
   waiting_.push_back(std::move(append));
   if (std::exchange(busy_, true)) return;
   env_.home.Post(lifetime_.Guard([this] { StartBatch(); }));
 }
 
 void AppendJournal::StartBatch() {
+  GARAM_CHECK(busy_ && !waiting_.empty());
   Batch batch;
   batch.appends.swap(waiting_);
   waiting_bytes_ = 0;
   last_batch_size_ = batch.appends.size();
   // The file may have been closed since these appends were accepted.
   if (JournalFile& file = current(); !file.closed && !file.kept) {
+    // Rule 2: a file is overwritten only when no log needs its records.
+    GARAM_CHECK(file.size > 0 || file.logs.empty() || Mutated(Mutation::kJournalReusedEarly), "{}",
+                file.file->path());
     batch.file = file.file;
     batch.position = file.size;
     for (Append& append : batch.appends) {
@@ -224,8 +235,14 @@ absl::Status AppendJournal::CreateFile(SegmentFile& file) const {
 }
 
 void AppendJournal::FinishBatch(Batch batch) {
+  GARAM_CHECK(busy_ && batch.results.size() == batch.appends.size());
   if (batch.file != nullptr) {
+    // The current file is neither closed nor reused while a batch is written to it.
+    GARAM_CHECK(
+        batch.file == current().file && !current().closed && batch.position == current().size,
+        "{}: batch at byte {}", batch.file->path(), batch.position);
     if (batch.position == 0) {
+      GARAM_CHECK(age_timer_ == kNoTimer);
       age_timer_ = env_.home.PostAt(env_.clock.Mono() + kFileAgeMax, lifetime_.Guard([this] {
         age_timer_ = kNoTimer;
         is_current_old_ = true;
@@ -274,8 +291,16 @@ void AppendJournal::ContinueCheckpoint() {
     }
   }
   const JournalFile& other = files_[1 - current_];
-  if (current().closed && !other.closed && !other.kept) current_ = 1 - current_;
+  if (current().closed && !other.closed && !other.kept) {
+    GARAM_CHECK(other.size == 0, "{}", other.file->path());
+    current_ = 1 - current_;
+  }
   for (const std::function<void()>& request : requests) request();
+}
+
+void AppendJournal::SyncEnded() {
+  GARAM_CHECK(direct_syncs_ > 0);
+  --direct_syncs_;
 }
 
 void AppendJournal::Synced(RaftGroupId group) {

@@ -80,7 +80,7 @@ class AppendJournal {
 
   // A log has begun or ended an fsync of its own. Their number decides whether the journal is used.
   void SyncStarted() { ++direct_syncs_; }
-  void SyncEnded() { --direct_syncs_; }
+  void SyncEnded();
   // The log no longer needs its records.
   void Synced(RaftGroupId group);
   // The log will never sync its segment. Files with its records are kept until the broker stops.

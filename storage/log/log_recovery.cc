@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "common/check.h"
 #include "common/logging.h"
 #include "common/mutation.h"
 #include "common/records/record_batch.h"
@@ -18,6 +19,25 @@ namespace {
 
 constexpr size_t kRecoveryWindowBytes = 1 << 20;
 constexpr size_t kFirstBatchWindowBytes = 512;
+
+// Log relies on these properties. Recovery has cut or reported all stored data that lacks them, so
+// a failure here is a bug in recovery, whatever the disk holds.
+void CheckRecovered(const RecoveredLog& log, const std::string& dir) {
+  const Segment* previous = nullptr;
+  for (const std::shared_ptr<Segment>& segment : log.segments) {
+    const std::string& path = segment->file->path();
+    GARAM_CHECK(segment->sealed ? segment->rolled : segment->index != nullptr, "{}", path);
+    GARAM_CHECK(previous == nullptr ||
+                    (previous->rolled && previous->end.index == segment->header.base_index &&
+                     previous->end.offset == segment->header.base_offset &&
+                     previous->last_term == segment->header.term_before),
+                "{} does not continue the previous segment", path);
+    previous = segment.get();
+  }
+  GARAM_CHECK(!log.start || *log.start <= log.end.at.offset,
+              "{}: log start offset {}, log end offset {}", dir, log.start->value(),
+              log.end.at.offset.value());
+}
 
 }  // namespace
 
@@ -229,6 +249,7 @@ void LogRecovery::DropGivenUp() {
 }
 
 absl::StatusOr<std::shared_ptr<Segment>> LogRecovery::TakeSegment(Candidate& candidate) {
+  GARAM_CHECK(candidate.header && !tail_bad_, "{}", candidate.path);
   auto segment = std::make_shared<Segment>();
   segment->file = candidate.file;
   segment->header = *candidate.header;
@@ -257,6 +278,9 @@ absl::StatusOr<std::shared_ptr<Segment>> LogRecovery::TakeSegment(Candidate& can
     RETURN_IF_ERROR(TakeSealed(*segment, *footer));
     segment->end.position = footer_at;
   }
+  // Settle may shorten the file, and never has to extend it.
+  GARAM_CHECK(segment->size_bytes() <= candidate.size, "{}: {} bytes recovered from {}",
+              candidate.path, segment->size_bytes(), candidate.size);
   RETURN_IF_ERROR(NoteTimes(*file, *segment));
   return segment;
 }
@@ -331,7 +355,12 @@ absl::Status LogRecovery::RewriteAboveMark(const Segment& segment, File& file) c
 }
 
 absl::Status LogRecovery::Settle(const std::vector<Candidate>& cut) {
+  // No entry below the mark is truncated or deleted.
+  GARAM_CHECK(!mark_ || (!found_.segments.empty() && !BelowMark(found_.segments.back()->end)), "{}",
+              dir_);
   for (const Candidate& candidate : cut) {
+    GARAM_CHECK(!candidate.header || (!rows_lost_ && !BelowMark(FirstPoint(*candidate.header))),
+                "{}", candidate.path);
     LogInfo("{}: deleted, because it follows an incomplete write", candidate.path);
     RETURN_IF_ERROR(fs_.Remove(candidate.path));
   }
@@ -379,6 +408,7 @@ absl::StatusOr<RecoveredLog> LogRecovery::Run() {
   RETURN_IF_ERROR(TakeSegments(std::move(candidates), cut));
   RETURN_IF_ERROR(CheckMarkReached());
   if (tail_bad_) {
+    GARAM_CHECK(!found_.segments.empty(), "{}", dir_);
     const Segment& last = *found_.segments.back();
     LogInfo("{}: truncated an incomplete write at byte {} (offset {})", last.file->path(),
             last.end.position, last.end.offset.value());
@@ -392,6 +422,7 @@ absl::StatusOr<RecoveredLog> LogRecovery::Run() {
     const Segment& last = *found_.segments.back();
     found_.end = {last.header.base_index, last.end};
   }
+  CheckRecovered(found_, dir_);
   return std::move(found_);
 }
 
