@@ -13,8 +13,8 @@
 //    records therefore never overlap, and may be replayed in any order and any number of times.
 // 2. The journal alternates between two files. It overwrites a file only after every log with
 //    records in it has synced its segment, which the journal asks those logs to do (a checkpoint).
-// 3. Released brokers cannot read the journal. Before the first record, the owner row gets a format
-//    that they refuse to start with. EmptyJournals restores it.
+// 3. Releases before 0.2.0 cannot read the journal. Before the first record, the owner row gets a
+//    format that they refuse to start with. EmptyJournals restores it.
 //
 // The journal is optional for a log: after an error, or while no file is free, logs sync their own
 // segments.

@@ -14,7 +14,7 @@ constexpr char kUnflushedPrefix = 'u';
 constexpr char kSincePrefix = 'r';
 constexpr char kWitnessPrefix = 'w';
 constexpr char kOwnerKey[] = "owner";
-// The owner row has this format while an append journal exists. Released brokers refuse it.
+// The owner row has this format while an append journal exists. Releases before 0.2.0 refuse it.
 constexpr char kJournalOwnerFormat = 2;
 constexpr size_t kOwnerBytes = 1 + 8 + 1;
 constexpr size_t kStateBytes = 1 + 4 + 4 + 8;

@@ -61,7 +61,8 @@ class HardStateStore {
   // Durable on return. Nothing for a store that is new.
   absl::Status SaveOwner(const RowsOwner& owner);
   absl::StatusOr<std::optional<RowsOwner>> LoadOwner();
-  // Keeps released brokers, which would ignore an append journal, from starting. Durable on return.
+  // Keeps releases before 0.2.0, which would ignore an append journal, from starting. Durable on
+  // return.
   absl::Status SetUsesJournal(bool uses);
 
   // Forgets a deleted group; durable on return.

@@ -79,7 +79,7 @@ class Log {
   // what lies above the last known durable end, and cuts a torn tail. Everything found is durable
   // on return. IsDamaged if something at or below the durable end is damaged: the files stay as
   // they are. Another kDataLoss if the folder is another group's. A new log is only an empty
-  // folder, and costs no fsync until its first write.
+  // directory, and costs no fsync until its first write.
   static absl::StatusOr<std::unique_ptr<Log>> Open(const LogEnv& env, const LogIdentity& identity,
                                                    std::string dir, const LogOptions& options,
                                                    LogObserver& observer);

@@ -66,7 +66,7 @@ class AppendJournalTest : public LogFixture {
     });
   }
   bool IsSegmentSynced() { return !fs_.HasUnsynced(SegmentPaths().back()); }
-  // Released brokers accept only format 1.
+  // Releases before 0.2.0 accept only format 1.
   char OwnerFormat() { return kv_.Get(KvFamily::kHardState, "owner").value()->front(); }
 
   std::deque<Other> others_;
@@ -211,7 +211,7 @@ TEST_F(AppendJournalTest, ALogWhoseReplayFailedReplaysWhenItOpens) {
   EXPECT_THAT(Payloads(), ElementsAre("first", "second"));
 }
 
-TEST_F(AppendJournalTest, ReleasedBrokersCannotStartWhileItExists) {
+TEST_F(AppendJournalTest, OldReleasesCannotStartWhileItExists) {
   Start();
   EXPECT_EQ(OwnerFormat(), 1);
   Append("second");
