@@ -74,29 +74,21 @@ std::vector<ReplicaImage> OnCurrentDisks(const MetadataImage& image,
   return replicas;
 }
 
-// Null unless `spec` moves an existing partition and must keep its replication factor.
-const PartitionImage* PartitionThatKeepsFactor(const MetadataImage& image, const MoveSpec& spec) {
-  const std::shared_ptr<const TopicImage> topic = image.FindTopic(spec.topic);
-  return spec.keeps_factor && spec.replicas && topic != nullptr ? topic->Find(spec.partition)
-                                                                : nullptr;
-}
-
 // The restoration could put the next replica on a broker that this move has just emptied. A broker
 // that is down gets none, and the restoration may be waiting for it.
-absl::Status CheckNotBeingRestored(const MetadataImage& image, const MoveSpec& spec,
+absl::Status CheckNotBeingRestored(const PartitionImage& partition,
+                                   const std::vector<NodeId>& wanted,
                                    const std::set<NodeId>& live) {
-  const PartitionImage* const partition = PartitionThatKeepsFactor(image, spec);
-  if (partition == nullptr) return absl::OkStatus();
   const auto leaves = [&](const ReplicaImage& replica) {
-    return live.contains(replica.node) && std::ranges::count(*spec.replicas, replica.node) == 0;
+    return live.contains(replica.node) && std::ranges::count(wanted, replica.node) == 0;
   };
-  if (partition->replicas_wanted <= partition->destination().size() ||
-      std::ranges::none_of(partition->destination(), leaves)) {
+  if (partition.replicas_wanted <= partition.destination().size() ||
+      std::ranges::none_of(partition.destination(), leaves)) {
     return absl::OkStatus();
   }
   return MakeError(Errc::kInvalidReplicationFactor,
                    absl::StrCat("The replication factor is being restored to ",
-                                partition->replicas_wanted, " after a recovery"));
+                                partition.replicas_wanted, " after a recovery"));
 }
 
 }  // namespace
@@ -116,7 +108,9 @@ std::string Redirect(const PartitionImage& partition, const std::vector<ReplicaI
 }
 
 absl::Status CheckFactorKept(const MetadataImage& image, const MoveSpec& spec) {
-  const PartitionImage* const partition = PartitionThatKeepsFactor(image, spec);
+  if (!spec.keeps_factor || !spec.replicas) return absl::OkStatus();
+  const std::shared_ptr<const TopicImage> topic = image.FindTopic(spec.topic);
+  const PartitionImage* const partition = topic == nullptr ? nullptr : topic->Find(spec.partition);
   if (partition == nullptr) return absl::OkStatus();
   const size_t factor = partition->destination().size();
   if (spec.replicas->size() == factor) return absl::OkStatus();
@@ -125,7 +119,8 @@ absl::Status CheckFactorKept(const MetadataImage& image, const MoveSpec& spec) {
                                 spec.replicas->size()));
 }
 
-absl::StatusOr<std::string> PlanMove(const MetadataImage& image, const MoveSpec& spec) {
+absl::StatusOr<std::string> PlanMove(const MetadataImage& image, const MoveSpec& spec,
+                                     const std::set<NodeId>& live) {
   const std::shared_ptr<const TopicImage> topic = image.FindTopic(spec.topic);
   const PartitionImage* found = topic == nullptr ? nullptr : topic->Find(spec.partition);
   if (found == nullptr) {
@@ -159,7 +154,9 @@ absl::StatusOr<std::string> PlanMove(const MetadataImage& image, const MoveSpec&
   // An operator who chooses another replication factor ends the restoration of the earlier one.
   const bool overrides =
       partition.replicas_wanted > 0 && wanted.size() != partition.destination().size();
-  return Redirect(partition, wanted, overrides ? std::optional<uint32_t>(0) : std::nullopt);
+  if (overrides) return Redirect(partition, wanted, /*replicas_wanted=*/0);
+  RETURN_IF_ERROR(CheckNotBeingRestored(partition, *spec.replicas, live));
+  return Redirect(partition, wanted);
 }
 
 std::string PlanMembersReached(const MetadataImage& image, RaftGroupId group, LogIndex wish) {
@@ -171,11 +168,9 @@ std::string PlanMembersReached(const MetadataImage& image, RaftGroupId group, Lo
 }
 
 absl::StatusOr<MoveReplicas::Reply> MoveReplicas::Plan(ControllerTurn& turn) const {
-  return ProposeEach(turn, moves, /*validate_only=*/false,
-                     [&turn](const MoveSpec& move) -> absl::StatusOr<std::string> {
-                       RETURN_IF_ERROR(CheckNotBeingRestored(*turn.image, move, turn.live));
-                       return PlanMove(*turn.image, move);
-                     });
+  return ProposeEach(turn, moves, /*validate_only=*/false, [&turn](const MoveSpec& move) {
+    return PlanMove(*turn.image, move, turn.live);
+  });
 }
 
 void MoveReplicas::Write(controller::Request& to) const {

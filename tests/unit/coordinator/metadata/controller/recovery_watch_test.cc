@@ -143,6 +143,24 @@ TEST_F(RecoveryWatchTest, ARunningBrokerIsNotDrainedWhileTheRestorationCouldRefi
   EXPECT_THAT(drain(), IsOk());
 }
 
+TEST_F(RecoveryWatchTest, AMoveToTheInterimFactorIsRejectedUntilItCanEndTheRestoration) {
+  Fence({1, 2});
+  Report(group_, 3, 2, 10);
+  ASSERT_EQ(RemoveFenced(), 1U);
+  Arrive();
+  const auto reassign = [this] {
+    const auto propose = [this](const std::string& command) { return Apply(command).outcome; };
+    ControllerTurn turn{image_, live_, defaults_, random_, propose, {}, {}};
+    return MoveReplicas{{MoveSpec{.topic = "t", .replicas = Ids({4})}}}.Plan(turn)->front();
+  };
+  EXPECT_THAT(reassign(), FailsWith(Errc::kInvalidReplicationFactor));
+  ASSERT_EQ(RestoreReplicas(), 1U);
+  EXPECT_THAT(reassign(), IsOk());
+  Arrive();
+  EXPECT_EQ(RestoreReplicas(), 0U);
+  EXPECT_EQ(NodesOf(partition().replicas), Ids({4}));
+}
+
 TEST_F(RecoveryWatchTest, AReassignmentToAnotherSizeEndsTheRestoration) {
   Fence({1, 2});
   Report(group_, 3, 2, 10);
