@@ -20,6 +20,17 @@ size_t OthersAlive(const MetadataImage& image, const std::set<NodeId>& live, Nod
       [&](const auto& broker) { return broker.first != node && live.contains(broker.first); }));
 }
 
+// Whether the restoration of a replication factor could still add a replica on the running `node`.
+bool MayGetRestoredReplica(const MetadataImage& image, NodeId node) {
+  bool found = false;
+  image.short_of_replicas().ForEach([&](RaftGroupId group, std::monostate) {
+    const PartitionImage& partition = image.FindGroup(group)->image();
+    const std::vector<ReplicaImage>& replicas = partition.destination();
+    found = found || (partition.replicas_wanted > replicas.size() && !Has(replicas, node));
+  });
+  return found;
+}
+
 }  // namespace
 
 absl::StatusOr<std::vector<MoveSpec>> PlanDrain(const MetadataImage& image,
@@ -28,6 +39,13 @@ absl::StatusOr<std::vector<MoveSpec>> PlanDrain(const MetadataImage& image,
   if (image.FindBroker(node) == nullptr && LoadOf(image, node).partitions == 0) {
     return MakeError(Errc::kBrokerIdNotRegistered,
                      absl::StrCat("Broker ID ", node.value(), " is not currently registered"));
+  }
+  if (live.contains(node) && image.FindBroker(node) != nullptr &&
+      MayGetRestoredReplica(image, node)) {
+    return MakeError(Errc::kInvalidReplicationFactor,
+                     absl::StrCat("broker ", node.value(),
+                                  " cannot be drained yet: replication factors are being restored "
+                                  "after a recovery; try again later, or stop the broker first"));
   }
   Placement placement(image, live, random);
   std::vector<MoveSpec> moves;

@@ -22,7 +22,8 @@ namespace garam {
 // the others that leads least is. Nothing for partitions that are on their way off it already, so
 // asking again goes on where an earlier answer was lost.
 // kBrokerIdNotRegistered: no such broker, and no replica of it; kInvalidReplicationFactor: a
-// partition has as many replicas as there are brokers to take them.
+// partition has as many replicas as there are brokers to take them, or the restoration of a
+// replication factor could add a replica on `node`.
 absl::StatusOr<std::vector<MoveSpec>> PlanDrain(const MetadataImage& image,
                                                 const std::set<NodeId>& live, NodeId node,
                                                 Random& random);

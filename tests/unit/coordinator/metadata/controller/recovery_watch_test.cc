@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "coordinator/metadata/controller/drain.h"
 #include "tests/unit/coordinator/metadata/controller/recovery_fixture.h"
 
 namespace garam {
@@ -140,6 +141,21 @@ TEST_F(RecoveryWatchTest, ARunningBrokerIsNotDrainedWhileTheRestorationCouldRefi
   };
   EXPECT_EQ(ErrcOf(drain()), Errc::kInvalidReplicationFactor);
   Stop({3});
+  EXPECT_THAT(drain(), IsOk());
+}
+
+TEST_F(RecoveryWatchTest, AnEmptyBrokerIsNotDrainedWhileTheRestorationCouldFillIt) {
+  Fence({1, 2});
+  Report(group_, 3, 2, 10);
+  ASSERT_EQ(RemoveFenced(), 1U);
+  const auto drain = [this] { return PlanDrain(*image_, live_, NodeId(4), random_).status(); };
+  EXPECT_THAT(drain(), FailsWith(Errc::kInvalidReplicationFactor));
+  Stop({4});
+  EXPECT_THAT(drain(), IsOk());
+  Rejoin(1);
+  Arrive();
+  ASSERT_EQ(RestoreReplicas(), 1U);
+  live_.insert(NodeId(4));
   EXPECT_THAT(drain(), IsOk());
 }
 
