@@ -7,6 +7,7 @@
 #include "broker/replica/shard.h"
 #include "common/logging.h"
 #include "common/status.h"
+#include "coordinator/metadata/controller/degraded_brokers.h"
 #include "coordinator/metadata/controller/internal_topics.h"
 #include "coordinator/metadata/controller/reassignment.h"
 #include "coordinator/metadata/image/cluster_level.h"
@@ -54,18 +55,6 @@ int32_t ReplicasToPlace(const ControllerRequest& request, const ControllerTurn& 
     }
   }
   return highest;
-}
-
-// A new partition with one or two replicas needs all of them for its first election. For those,
-// removes degraded and full brokers from `turn.live` while enough brokers remain. Other partitions
-// keep their spread over racks and leaders, because a placement outlasts the fault.
-void AvoidDegradedBrokers(const raft::Core& core, int32_t replicas, ControllerTurn& turn) {
-  if (replicas != 1 && replicas != 2) return;
-  std::erase_if(turn.live, [&](NodeId node) { return turn.image->FindBroker(node) == nullptr; });
-  for (const auto& [node, broker] : turn.image->brokers()) {
-    const bool is_unfit = core.IsDegraded(node) || turn.replicas.full.contains(node);
-    if (is_unfit && std::cmp_greater(turn.live.size(), replicas)) turn.live.erase(node);
-  }
 }
 
 size_t ApplyCostOf(const MetadataImage& before, const MetadataImage::Applied& applied) {
@@ -481,7 +470,8 @@ absl::StatusOr<ControllerReply> MetadataGroup::Plan(const ControllerRequest& req
                       options_.incarnation,
                       [this] { return TellQuorum(); }};
   turn.replicas = options_.replicas();
-  AvoidDegradedBrokers(replica_.core(), ReplicasToPlace(request, turn), turn);
+  const auto is_degraded = [this](NodeId node) { return replica_.core().IsDegraded(node); };
+  AvoidDegradedBrokers(ReplicasToPlace(request, turn), is_degraded, turn);
   absl::StatusOr<ControllerReply> reply = PlanRequest(request, turn);
   if (planned_->nodes().size() > nodes_before) joining_until_ = shard_.now() + kNextBrokerWait;
   for (const std::string& warning : turn.warnings) LogWarn("{}", warning);
