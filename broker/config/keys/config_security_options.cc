@@ -38,6 +38,9 @@ constexpr std::array kSecurityOptions = {
     ConfigOption{"ssl.keystore.password", kPassword, nullptr, "The password of the key store"},
     ConfigOption{"ssl.key.password", kPassword, nullptr,
                  "The password of the key; default: the password of the key store"},
+    ConfigOption{"ssl.key.location", kString, nullptr,
+                 "The PEM file with the broker's key, if ssl.keystore.location has only the "
+                 "certificate chain"},
     ConfigOption{"ssl.keystore.type", kString, "JKS",
                  "The format of the key store; Garam recognizes it by the file's content"},
     ConfigOption{"ssl.keystore.key", kPassword, nullptr,

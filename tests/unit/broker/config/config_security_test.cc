@@ -1,5 +1,6 @@
 // The keys for TLS, SASL and authorization.
 #include "absl/strings/str_join.h"
+#include "broker/config/config_registry.h"
 #include "broker/config/config_view.h"
 #include "broker/config/dynamic_tls.h"
 #include "common/testing/status_matchers.h"
@@ -60,6 +61,22 @@ TEST_F(ConfigSecurityTest, AListenersOwnKeyOverridesTheBrokers) {
   EXPECT_EQ(ListenerOf("CERT_ONLY", file).protocol, SecurityProtocol::kSsl);
   EXPECT_EQ(ListenerOf("CERT_ONLY", file).tls.keystore_location, "/own.pem");
   EXPECT_EQ(ListenerOf("OUT", file).tls.keystore_location, "/all.jks");
+}
+
+TEST_F(ConfigSecurityTest, TheKeyMayHaveAFileOfItsOwn) {
+  const std::string file =
+      Secured("ssl.key.location=/all.key\nlistener.name.cert_only.ssl.key.location=/own.key");
+  EXPECT_EQ(ListenerOf("OUT", file).tls.key_location, "/all.key");
+  EXPECT_EQ(ListenerOf("CERT_ONLY", file).tls.key_location, "/own.key");
+}
+
+// The loader drops a key that the registry lacks, before the TLS settings are read.
+TEST_F(ConfigSecurityTest, TheRegistryHasEveryKeyThatTlsReads) {
+  const auto lookup = [](std::string_view key) -> std::optional<std::string> {
+    EXPECT_TRUE(FindBrokerOption(key) != nullptr || IsForeignKafkaKey(key)) << key;
+    return std::nullopt;
+  };
+  EXPECT_THAT(tls::SettingsOf(lookup), IsOk());
 }
 
 TEST_F(ConfigSecurityTest, OnSaslSslOnlyTheListenersOwnClientAuthCounts) {
