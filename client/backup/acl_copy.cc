@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "client/backup/acl_plan.h"
+#include "client/core/current_reads.h"
 #include "client/requests/acls.h"
 
 namespace garam::backup {
@@ -59,6 +60,19 @@ std::optional<std::vector<Acl>> ReadSourceAcls(client::Client& source, Meter& me
 
 std::optional<std::vector<client::User>> ReadSourceUsers(client::Client& source, Meter& meter) {
   return ItemsOrWarning(client::DescribeUsers(source), "users", meter);
+}
+
+std::optional<std::vector<Acl>> ReadCurrentSourceAcls(client::Client& source, Meter& meter) {
+  const absl::Status status = client::AwaitCurrentMetadata(source);
+  // DescribeAcls needs the same right, so ReadSourceAcls reports a denial.
+  if (status.ok() || client::CodeOf(status) == kafka::ErrorCode::kClusterAuthorizationFailed) {
+    return ReadSourceAcls(source, meter);
+  }
+  meter.Warn(
+      fmt::format("skipping the source's ACLs, because no controller confirms that they are up "
+                  "to date ({}); add them later with --only-acls",
+                  std::string(status.message())));
+  return std::nullopt;
 }
 
 std::vector<client::User> FindMissingCredentials(client::Client& destination,

@@ -265,13 +265,17 @@ absl::StatusOr<SecurityReport> MigrateSecurity(Session& session, client::Client&
   backup::AclScope scope{.groups = backup::GroupsOf(topics),
                          .is_selective = session.options().Has("topic")};
   for (const backup::Topic& topic : topics) scope.topics.emplace(topic.name, topic.name);
-  const std::optional<std::vector<Acl>> acls = backup::ReadSourceAcls(source, meter);
+  // A cut-over can take long, and the source's broker may have been cut off in the meantime.
+  const std::optional<std::vector<Acl>> acls = session.options().Has("acls")
+                                                   ? backup::ReadCurrentSourceAcls(source, meter)
+                                                   : backup::ReadSourceAcls(source, meter);
   const std::vector<Acl> planned = backup::PlanAcls(acls.value_or(std::vector<Acl>()), scope);
   ASSIGN_OR_RETURN(SecurityReport report,
                    CopySecurity(session, planned, SourceUsers(source, meter), meter));
   if (!acls && report.json.contains("acls")) {
     meter.Warn(
-        "the source has given no ACLs, because it has no authorizer or has denied the request");
+        "the source has given no ACLs, because it has no authorizer or no controller, or has "
+        "denied the request");
     report.has_skipped_acls = true;
   }
   return report;
