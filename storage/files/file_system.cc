@@ -78,7 +78,7 @@ absl::StatusOr<std::string> ReadWholeFile(FileSystem& fs, const std::string& pat
   return content;
 }
 
-absl::Status ReplaceFile(FileSystem& fs, const std::string& path, std::string_view content) {
+absl::Status PrepareReplacement(FileSystem& fs, const std::string& path, std::string_view content) {
   const std::string temporary = path + ".new";
   // One may be left over from a crash.
   if (absl::Status removed = fs.Remove(temporary); !removed.ok() && !absl::IsNotFound(removed)) {
@@ -86,9 +86,17 @@ absl::Status ReplaceFile(FileSystem& fs, const std::string& path, std::string_vi
   }
   ASSIGN_OR_RETURN(std::unique_ptr<File> file, fs.Open(temporary, FileSystem::Mode::kCreate));
   RETURN_IF_ERROR(file->Write(0, {&content, 1}));
-  RETURN_IF_ERROR(file->Sync());
-  RETURN_IF_ERROR(fs.Rename(temporary, path));
+  return file->Sync();
+}
+
+absl::Status CommitReplacement(FileSystem& fs, const std::string& path) {
+  RETURN_IF_ERROR(fs.Rename(path + ".new", path));
   return fs.SyncDirectory(path.substr(0, path.rfind('/')));
+}
+
+absl::Status ReplaceFile(FileSystem& fs, const std::string& path, std::string_view content) {
+  RETURN_IF_ERROR(PrepareReplacement(fs, path, content));
+  return CommitReplacement(fs, path);
 }
 
 }  // namespace garam::storage

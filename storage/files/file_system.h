@@ -125,4 +125,9 @@ absl::StatusOr<std::string> ReadWholeFile(FileSystem& fs, const std::string& pat
 // `path` needs a folder in it.
 absl::Status ReplaceFile(FileSystem& fs, const std::string& path, std::string_view content);
 
+// The two steps of ReplaceFile. After an error of the first, `path` is unchanged. After an error of
+// the second, it may have either content.
+absl::Status PrepareReplacement(FileSystem& fs, const std::string& path, std::string_view content);
+absl::Status CommitReplacement(FileSystem& fs, const std::string& path);
+
 }  // namespace garam::storage

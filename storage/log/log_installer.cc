@@ -16,10 +16,13 @@ void LogInstaller::Install(std::unique_ptr<SegmentInstall> install, Done done) {
 void LogInstaller::Start(std::unique_ptr<SegmentInstall> install, Done done) {
   pending_.Submit(
       [this, install = std::move(install), interval = context_.options.index_interval_bytes] {
-        if (absl::Status status = install->Commit(); !status.ok()) {
-          return Outcome{.committed = false, .log = std::move(status)};
+        if (absl::Status status = install->Prepare(); !status.ok()) {
+          return Outcome{.may_be_committed = false, .log = std::move(status)};
         }
-        return Outcome{.committed = true, .log = ReplaceAndRecover(interval)};
+        if (absl::Status status = install->Commit(); !status.ok()) {
+          return Outcome{.may_be_committed = true, .log = std::move(status)};
+        }
+        return Outcome{.may_be_committed = true, .log = ReplaceAndRecover(interval)};
       },
       [this, done = std::move(done)](Outcome outcome) mutable {
         Finish(std::move(outcome), std::move(done));
@@ -39,7 +42,7 @@ void LogInstaller::Finish(Outcome outcome, Done done) {
   if (status.ok()) {
     pipeline_.DiscardWrites();
     adopt_(*std::move(outcome.log));
-  } else if (outcome.committed) {
+  } else if (outcome.may_be_committed) {
     pipeline_.Fail(status);
   }
   pipeline_.Unpause();

@@ -40,7 +40,7 @@ class LogInstaller {
 
  private:
   struct Outcome {
-    bool committed = false;
+    bool may_be_committed = false;
     absl::StatusOr<RecoveredLog> log;
   };
 

@@ -196,12 +196,14 @@ absl::Status SegmentInstall::SyncKept() {
   return absl::AbortedError("a local segment that the copy reuses has been deleted");
 }
 
-absl::Status SegmentInstall::Commit() {
+absl::Status SegmentInstall::Prepare() {
   RETURN_IF_ERROR(SyncKept());
   for (Incoming& incoming : incoming_) incoming.file = nullptr;
   RETURN_IF_ERROR(fs_.SyncDirectory(dir_));
-  return ReplaceFile(fs_, dir_ + kPlanFile, EncodeManifest(manifest_));
+  return PrepareReplacement(fs_, dir_ + kPlanFile, EncodeManifest(manifest_));
 }
+
+absl::Status SegmentInstall::Commit() { return CommitReplacement(fs_, dir_ + kPlanFile); }
 
 absl::Status CarryOutInstall(FileSystem& fs, KvStore& kv, RaftGroupId group,
                              const std::string& dir) {

@@ -46,8 +46,11 @@ class SegmentInstall {
   // The bytes at Next(), or the first of them. kCorruptRecord when a segment that they complete is
   // damaged: it is missing again.
   absl::Status Add(std::string_view bytes);
-  // When all is there, and nobody writes to the log: makes the promise. kAborted when the log has
-  // lost a segment since Begin that was to stay.
+  // Call this when no piece is missing and the log is paused. After an error, the log can continue.
+  // kAborted if the log has lost a segment since Begin that the copy reuses.
+  absl::Status Prepare();
+  // Commits the prepared plan. Even after an error, the next start may carry it out, so the log
+  // must not accept writes.
   absl::Status Commit();
 
  private:

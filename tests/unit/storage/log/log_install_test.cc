@@ -305,6 +305,31 @@ TEST_F(LogInstallTest, WhenASegmentThatWasToStayIsGoneTheLogIsAsItWas) {
   EXPECT_EQ(observer_.failures, 0);
 }
 
+TEST_F(LogInstallTest, ALogThatContinuesAfterAFailedInstallKeepsItsLaterRecords) {
+  MakeLeader();
+  int continued = 0;
+  for (int failing = 0;; ++failing) {
+    SCOPED_TRACE(failing);
+    StartOver();
+    MakeFollower();
+    std::unique_ptr<SegmentInstall> install = Begin();
+    ASSERT_TRUE(FetchAll(*install).ok());
+    fs_.SetFaults([left = failing](FakeFileSystem::Call call, const std::string&) mutable {
+      return call == FakeFileSystem::Call::kSyncDirectory && left-- == 0 ? EMFILE : 0;
+    });
+    const absl::Status installed = Install(std::move(install));
+    fs_.SetFaults(nullptr);
+    if (installed.ok()) break;
+    if (!log_->status().ok()) continue;
+    ++continued;
+    Append("later", 1);
+    Close();
+    Open();
+    EXPECT_THAT(Payloads(), ElementsAre("old", "older", "later"));
+  }
+  EXPECT_GT(continued, 0);
+}
+
 TEST_F(LogInstallTest, ALogThatWasGivenUpForgetsWhatItWasGivenBefore) {
   MakeLeader();
   MakeFollower();
