@@ -19,7 +19,8 @@ struct NodeCondition {
   bool resigns = false;  // Other nodes are in a better condition, and should lead instead.
   std::string
       detail{};  // Of a degraded node: its data directory, or the nodes that it cannot reach.
-  // The data directory, if its disk is full. It is only reported: replicas handle failed writes.
+  // The data directory, if its disk is full. New partitions with one or two replicas avoid the
+  // node.
   std::string full_directory{};
 
   // A broken link does not count: both its ends resign, and they still serve clients.

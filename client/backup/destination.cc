@@ -125,8 +125,8 @@ absl::Status Destination::CheckOwned(const Topic& topic) const {
   if (IsOpen(topic)) {
     return client::ErrorWithHint(
         fmt::format("topic {} already exists, and is never overwritten", topic.name),
-        "If an earlier run has finished, nothing is left to do. Otherwise delete the topic, leave "
-        "it out with --topic, or restore it under another name.");
+        "If an earlier run has finished, nothing is left to do. Otherwise delete the topic, or "
+        "leave it out with --topic. A restore can also use --rename.");
   }
   return client::ErrorWithHint(
       fmt::format("topic {} is being restored from another topic or to another time", topic.name),

@@ -305,7 +305,7 @@ constexpr std::array kBrokerOptions = {
                  20, 600000},
     ConfigOption{"garam.election.ms", kInt, "400",
                  "The time without contact with the leader after which a follower starts an "
-                 "election, plus a random delay of up to half that time",
+                 "election, plus a random delay of up to 200 ms",
                  20, 600000},
     ConfigOption{"garam.degraded.ms", kInt, "2000",
                  "How long a node's disk may hang, or its network may partly fail, before it gives "

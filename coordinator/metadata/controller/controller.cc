@@ -92,8 +92,8 @@ absl::StatusOr<std::string> PlanUnregisterBroker(const MetadataImage& image,
   if (live.contains(node) && partitions > 0) {
     return MakeError(Errc::kInvalidRequest,
                      absl::StrCat("broker ", node.value(), " is running and has replicas of ",
-                                  partitions, " partitions: drain it first (POST /admin/brokers/",
-                                  node.value(), "/drain), or stop it"));
+                                  partitions, " partitions: drain it first (garam cluster drain ",
+                                  node.value(), "), or stop it"));
   }
   metadata::Command command = NewCommand();
   command.mutable_unregister_broker()->set_node(node.value());
