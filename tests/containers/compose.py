@@ -3,9 +3,9 @@ import json
 import pathlib
 import typing
 
-from cluster import eventually
 from conftest import ROOT
 from engine import Engine
+from support.cluster import eventually
 
 
 class Compose:

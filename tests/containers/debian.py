@@ -6,7 +6,7 @@ import hashlib
 import pathlib
 import subprocess
 
-import cache
+from support import cache
 
 SUITE = "bookworm"
 # Needed by the image, by the package test, which runs a whole system in a container, and by ZooKeeper.

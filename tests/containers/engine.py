@@ -10,7 +10,7 @@ import signal
 import subprocess
 import tempfile
 
-from cluster import eventually
+from support.cluster import eventually
 
 START_SECONDS = 60
 

@@ -6,10 +6,10 @@ import sys
 
 import pytest
 
-import client_programs
-from cluster import eventually
 from conftest import ROOT, WORK
 from engine import Engine
+from support import client_programs
+from support.cluster import eventually
 from test_image import inside, start, topics
 
 HARNESSES = pathlib.Path(__file__).parent / "harnesses"

@@ -6,9 +6,9 @@ import typing
 
 import pytest
 
-from cluster import PATIENCE, eventually
 from conftest import BASE
 from engine import Engine
+from support.cluster import PATIENCE, eventually
 
 READY_SECONDS = 30
 SIZE_MAX = 60 << 20

@@ -5,8 +5,8 @@ import typing
 import kubernetes_validate
 import yaml
 
-from cluster import eventually
 from engine import Engine
+from support.cluster import eventually
 from test_image import wait_healthy
 
 MANIFEST = pathlib.Path(__file__).resolve().parents[2] / "deploy" / "kubernetes" / "garam.yaml"

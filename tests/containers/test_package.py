@@ -7,9 +7,9 @@ import pytest
 
 import clone
 import debian
-from cluster import eventually
 from conftest import BASE, ROOT
 from engine import Engine
+from support.cluster import eventually
 
 DOCKERFILE = """
 FROM debian:bookworm-slim

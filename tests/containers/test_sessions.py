@@ -9,11 +9,11 @@ import pytest
 import yaml
 
 from engine import Engine
-from shell import Shell, commands_of
+from support.paths import CLIENTS, ROOT
+from support.shell import Shell, commands_of
 
 HERE = pathlib.Path(__file__).parent
-ROOT = HERE.parents[1]
-PROGRAMS = ROOT / "tests" / "e2e" / "labs"
+PROGRAMS = CLIENTS / "labs"
 ORIGINAL_IMAGE = "image: confluentinc/cp-kafka:7.5.1"
 
 

@@ -7,9 +7,8 @@ import re
 import subprocess
 import time
 
-import kafka_wire as wire
-import schema_wire
-from cluster import Broker, eventually, looks
+from support import kafka_wire as wire, schema_wire
+from support.cluster import Broker, eventually, looks
 
 # Callgrind resets its counters when the broker enters the first function, and writes them to a new file when it enters
 # the second. Unlike callgrind_control, a request needs no permission to trace, and its response confirms the action.

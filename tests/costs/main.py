@@ -17,8 +17,8 @@ sys.path.insert(0, str(HERE.parent / "e2e"))
 
 import costs  # noqa: E402
 import workloads  # noqa: E402
-from cluster import program  # noqa: E402
 from costs import Profile, Verdict  # noqa: E402
+from support.cluster import program  # noqa: E402
 
 RECORDED = HERE / "recorded.json"
 RECORD_COMMAND = "./dev costs --record"

@@ -3,10 +3,9 @@ import dataclasses
 import pathlib
 from collections.abc import Callable, Iterator
 
-import kafka_wire as wire
-import schema_wire
 from callgrind import CountedBroker, Counts, wait_idle
-from cluster import Cluster, eventually
+from support import kafka_wire as wire, schema_wire
+from support.cluster import Cluster, eventually
 
 # The limit for every wait. Only a broker that hangs reaches it.
 TIMEOUT_SECONDS = 120

@@ -5,10 +5,9 @@ import signal
 
 import pytest
 
-import garam_tools
-import kafka_tools
-from cluster import Cluster
-from kafka_broker import IS_KAFKA
+from support import garam_tools, kafka_tools
+from support.cluster import Cluster
+from support.kafka_broker import IS_KAFKA
 
 # Background jobs of a shell ignore SIGINT, and every client that is started here would inherit that.
 signal.signal(signal.SIGINT, signal.default_int_handler)

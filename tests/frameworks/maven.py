@@ -2,9 +2,9 @@
 import functools
 import pathlib
 
-import client_programs
-from exclusive import exclusive
-from kafka_jars import ROOT
+from support import client_programs
+from support.exclusive import exclusive
+from support.paths import ROOT
 
 HERE = pathlib.Path(__file__).parent
 BUILT = ROOT / "build" / "frameworks"

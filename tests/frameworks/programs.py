@@ -6,7 +6,7 @@ import typing
 
 import confluent_kafka
 
-from cluster import Cluster
+from support.cluster import Cluster
 
 LOG_TAIL = 5000  # Characters of each log.
 

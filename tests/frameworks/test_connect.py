@@ -5,8 +5,8 @@ import typing
 import urllib.request
 
 import maven
-from cluster import HOST, Cluster, eventually, free_ports
 from programs import Program, Programs, Reader
+from support.cluster import HOST, Cluster, eventually, free_ports
 
 LINES = [f"line {number}" for number in range(200_000)]
 WAIT = 120

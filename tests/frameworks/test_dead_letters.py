@@ -6,13 +6,12 @@ import pathlib
 import pytest
 from playwright.sync_api import expect, sync_playwright
 
-import browser
 import maven
-import web_console
-from cluster import Cluster, eventually
-from letters_support import dlq, dlq_json, stored
 from programs import Programs
-from records_support import produce
+from support.cluster import Cluster, eventually
+from support.console import browser, web_console
+from support.console.letters_support import dlq, dlq_json, stored
+from support.console.records_support import produce
 from test_connect import WAIT, Worker
 
 

@@ -6,8 +6,8 @@ import confluent_kafka
 import pytest
 
 import maven
-from cluster import Cluster, eventually
 from programs import Program, Programs, Reader
+from support.cluster import Cluster, eventually
 
 RECORDS = 100_000
 READ = 600  # The committed offset of a group in the source cluster.

@@ -4,11 +4,9 @@ import json
 import pytest
 
 import maven
-import secure
-import share_wire
-import share_workers
-from cluster import Cluster, eventually
-from letters_support import stored
+from support import secure, share_wire, share_workers
+from support.cluster import Cluster, eventually
+from support.console.letters_support import stored
 
 
 @pytest.fixture(scope="module")

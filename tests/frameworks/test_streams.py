@@ -7,8 +7,8 @@ import confluent_kafka
 import pytest
 
 import maven
-from cluster import Cluster, eventually, lasting
 from programs import Program, Programs, Reader
+from support.cluster import Cluster, eventually, lasting
 
 PARTITIONS = 3
 USERS = 10

@@ -1,10 +1,10 @@
 """The cluster that the faults meet: as in the end-to-end tests, but each broker on its own network."""
-from cluster import HOST, Broker, Cluster, free_ports
 from disks import Disk
 from names import Names, name
 from network import Network, address
 from preloaded import Preloaded
 from share_groups import BROKER_SETTINGS
+from support.cluster import HOST, Broker, Cluster, free_ports
 
 CLIENT_PORT, CONTROL_PORT = 29092, 29093  # In namespaces where nobody else is.
 

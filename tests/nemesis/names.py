@@ -6,8 +6,8 @@ on a machine that is offline. Call this only in the run's own network and mount 
 import subprocess
 import sys
 
-import silent_dns
 from network import CLIENTS, address
+from support import silent_dns
 
 
 def name(node):

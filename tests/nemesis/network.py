@@ -11,7 +11,7 @@ import itertools
 import os
 import subprocess
 
-from cluster import eventually
+from support.cluster import eventually
 
 CLIENTS = "10.77.0.100"
 

@@ -2,7 +2,7 @@
 import time
 
 from clients import name_of
-from cluster import eventually
+from support.cluster import eventually
 
 RECOVERY_SECONDS = 60.0
 READ_ATTEMPTS = 4

@@ -2,10 +2,10 @@
 import pathlib
 import ssl
 
-import secure
-from cluster import Cluster, eventually
 from names import name
 from share_groups import group_of
+from support import secure
+from support.cluster import Cluster, eventually
 
 PROTOCOL = "SASL_SSL"
 USER = "alice"  # Not a super user, so that the ACLs decide on each request.

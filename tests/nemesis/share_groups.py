@@ -1,9 +1,8 @@
 """The share groups of a run: one for each topic, with a common dead-letter topic."""
-import kafka_wire as wire
-import share_wire
 from clients import Clients, name_of
-from cluster import Cluster
 from recovery import wait_for
+from support import kafka_wire as wire, share_wire
+from support.cluster import Cluster
 
 DEAD_LETTERS = "dlq.nemesis"
 OFFSETS = "__consumer_offsets"

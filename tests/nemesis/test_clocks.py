@@ -2,8 +2,8 @@
 import datetime
 import subprocess
 
-from cluster import program
 from preloaded import Preloaded
+from support.cluster import program
 
 
 def told_time(clock):

@@ -286,7 +286,8 @@ build_released() {
 upgrade_from_releases() {
   local release
   for release in tests/stored/*; do build_released "${release##*/}"; done
-  run_pytest tests/e2e/test_{upgrade,journal,peer_ports}.py tests/e2e/console/test_console_setups.py -m long
+  run_pytest -m long \
+    tests/e2e/{upgrade/test_upgrade,storage/test_journal,security/test_peer_ports,console/test_console_setups}.py
 }
 
 # Only these profiles take a majority down for long.

@@ -4,9 +4,8 @@ import os
 import pytest
 from playwright.sync_api import expect, sync_playwright
 
-import browser
-import web_console
-from cluster import Cluster
+from support.cluster import Cluster
+from support.console import browser, web_console
 
 expect.set_options(timeout=browser.TIMEOUT_MS)
 

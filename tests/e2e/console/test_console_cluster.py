@@ -8,12 +8,10 @@ import confluent_kafka
 import pytest
 from playwright.sync_api import expect
 
-import browser
-import secure
-import syscalls
-import web_console
-from cluster import eventually
-from web_console import Api, page_url
+from support import secure, syscalls
+from support.cluster import eventually
+from support.console import browser, web_console
+from support.console.web_console import Api, page_url
 
 
 @pytest.fixture(scope="module")

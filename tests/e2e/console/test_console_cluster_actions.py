@@ -2,10 +2,9 @@
 import pytest
 from playwright.sync_api import expect
 
-import browser
-import web_console
-from cluster import eventually
-from web_console import Api, page_url
+from support.cluster import eventually
+from support.console import browser, web_console
+from support.console.web_console import Api, page_url
 
 
 @pytest.fixture(scope="module")

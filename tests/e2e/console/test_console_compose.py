@@ -2,10 +2,10 @@
 import pytest
 from playwright.sync_api import expect
 
-import web_console
-from cluster import HOST, free_ports
-from group_setup import commit, produce
-from web_console import Api, page_url
+from support.cluster import HOST, free_ports
+from support.console import web_console
+from support.console.group_setup import commit, produce
+from support.console.web_console import Api, page_url
 
 
 @pytest.fixture

@@ -5,11 +5,12 @@ import os
 import confluent_kafka
 import pytest
 
-import secure
-import web_console
-from cluster import eventually
-from letters_support import HISTORY, dlq, dlq_json, fill, found_topics, send, spring_headers, states, stored, values
-from records_support import WAIT_S, produce, transactional_producer
+from support import secure
+from support.cluster import eventually
+from support.console import web_console
+from support.console.letters_support import (HISTORY, dlq, dlq_json, fill, found_topics, send, spring_headers, states,
+                                             stored, values)
+from support.console.records_support import WAIT_S, produce, transactional_producer
 
 
 def commit(cluster, group, topic, partition, offset):

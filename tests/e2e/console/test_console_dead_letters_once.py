@@ -4,11 +4,12 @@ import json
 import subprocess
 import time
 
-import kafka_wire as wire
-import web_console
-from cluster import eventually
-from letters_support import HISTORY, dlq, dlq_json, dlq_words, fill, send, spring_headers, states, stored, values
-from records_support import produce
+from support import kafka_wire as wire
+from support.cluster import eventually
+from support.console import web_console
+from support.console.letters_support import (HISTORY, dlq, dlq_json, dlq_words, fill, send, spring_headers, states,
+                                             stored, values)
+from support.console.records_support import produce
 
 DAY_MS = 86_400_000
 

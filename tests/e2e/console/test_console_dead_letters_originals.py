@@ -9,28 +9,16 @@ import time
 import pytest
 from confluent_kafka.admin import NewTopic
 
-import copies
-import garam_tools
-import test_backup
-import test_share_dead_letters as shares
-import test_two_replicas as two_replicas
-import web_console
-from cluster import eventually
-from letters_support import (
-    HISTORY,
-    create_pair,
-    dlq,
-    dlq_json,
-    dlq_words,
-    send,
-    share_letter,
-    spring_headers,
-    states,
-    stored,
-    values,
-)
-from records_support import TIME, WAIT_S, produce, transactional_producer
-from test_retention import admin_call
+from backup import test_backup
+from replication import test_two_replicas as two_replicas
+from share_groups import test_share_dead_letters as shares
+from storage.test_retention import admin_call
+from support import copies, garam_tools
+from support.cluster import eventually
+from support.console import web_console
+from support.console.letters_support import (HISTORY, create_pair, dlq, dlq_json, dlq_words, send, share_letter,
+                                             spring_headers, states, stored, values)
+from support.console.records_support import TIME, WAIT_S, produce, transactional_producer
 
 
 def redrive(cluster, topic, *words, code=0):

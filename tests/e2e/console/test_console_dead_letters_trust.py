@@ -1,6 +1,6 @@
 """A topic that only a letter's headers name needs evidence or the user's consent."""
-from letters_support import HISTORY, dlq, send, spring_headers, states, stored, text_headers, values
-from records_support import produce
+from support.console.letters_support import HISTORY, dlq, send, spring_headers, states, stored, text_headers, values
+from support.console.records_support import produce
 
 REFUSAL = "only the letter's headers say"
 

@@ -5,10 +5,9 @@ import signal
 import pytest
 from playwright.sync_api import expect
 
-import browser
-import secure
-import web_console
-from web_console import Api, page_url
+from support import secure
+from support.console import browser, web_console
+from support.console.web_console import Api, page_url
 
 
 def await_other_broker(page, *lost):

@@ -4,10 +4,9 @@ import subprocess
 import pytest
 from playwright.sync_api import expect
 
-import browser
-import web_console
-from cluster import Cluster
-from web_console import Api, page_url
+from support.cluster import Cluster
+from support.console import browser, web_console
+from support.console.web_console import Api, page_url
 
 
 @pytest.fixture(scope="module")

@@ -2,12 +2,11 @@
 import pytest
 from playwright.sync_api import expect
 
-import browser
-import secure
-import web_console
-from cluster import eventually
-from group_setup import WAIT, ClassicMember, commit, coordinator, produce, try_commit
-from web_console import Api, ApiError, page_url
+from support import secure
+from support.cluster import eventually
+from support.console import browser, web_console
+from support.console.group_setup import WAIT, ClassicMember, commit, coordinator, produce, try_commit
+from support.console.web_console import Api, ApiError, page_url
 
 
 @pytest.fixture(scope="module")

@@ -9,11 +9,11 @@ import socket
 
 import pytest
 
-import kafka_wire as wire
-import web_console
-from cluster import Cluster, eventually
-from ports import HOST
-from web_console import Api
+from support import kafka_wire as wire
+from support.cluster import Cluster, eventually
+from support.console import web_console
+from support.console.web_console import Api
+from support.ports import HOST
 
 TOPIC, GROUP, CONTENT = "payroll-dlt", "payroll-readers", "salary-of-the-director"
 MODES = ["metadata", "read-only", "read-write"]

@@ -7,9 +7,9 @@ import confluent_kafka
 import confluent_kafka.admin
 import pytest
 
-import web_console
-from cluster import eventually
-from records_support import TIME, produce, transactional_producer
+from support.cluster import eventually
+from support.console import web_console
+from support.console.records_support import TIME, produce, transactional_producer
 
 
 @pytest.fixture(scope="module")

@@ -5,10 +5,9 @@ import struct
 import pytest
 from playwright.sync_api import expect
 
-import browser
-import web_console
-from cluster import eventually
-from records_support import TIME, produce, transactional_producer
+from support.cluster import eventually
+from support.console import browser, web_console
+from support.console.records_support import TIME, produce, transactional_producer
 
 HTML = '<img src="x" onerror="alert(1)"><script>alert(2)</script>'
 

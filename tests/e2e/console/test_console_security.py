@@ -4,11 +4,10 @@ import shutil
 import pytest
 from playwright.sync_api import expect
 
-import browser
-import secure
-import web_console
-from cluster import Cluster, eventually
-from web_console import Api, Ref, page_url
+from support import secure
+from support.cluster import Cluster, eventually
+from support.console import browser, web_console
+from support.console.web_console import Api, Ref, page_url
 
 PASSWORD = "비밀 p@ss:word'"
 SCRAM = "SCRAM-SHA-512"

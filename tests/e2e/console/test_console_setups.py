@@ -9,12 +9,11 @@ import threading
 import pytest
 from playwright.sync_api import expect
 
-import browser
-import secure
-import web_console
-from cluster import PATIENCE
-from ports import HOST
-from web_console import Api, base_url
+from support import secure
+from support.cluster import PATIENCE
+from support.console import browser, web_console
+from support.console.web_console import Api, base_url
+from support.ports import HOST
 
 
 @contextlib.contextmanager

@@ -6,14 +6,13 @@ import time
 import pytest
 from playwright.sync_api import expect
 
-import browser
-import share_wire as share
-import web_console
-from cluster import eventually
-from letters_support import dlq, dlq_json, found_topics, send, states, stored, text_headers
-from records_support import produce
-from share_wire import ACCEPT, NONE, RECORD_LIMIT, REJECT, RELEASE, ShareConsumer
-from web_console import Api, page_url, run_command
+from support import share_wire as share
+from support.cluster import eventually
+from support.console import browser, web_console
+from support.console.letters_support import dlq, dlq_json, found_topics, send, states, stored, text_headers
+from support.console.records_support import produce
+from support.console.web_console import Api, page_url, run_command
+from support.share_wire import ACCEPT, NONE, RECORD_LIMIT, REJECT, RELEASE, ShareConsumer
 
 LONG_MS = 600_000  # No lock and no member expires during a test.
 LETTER_TOPIC, COPY = "errors.deadletterqueue.topic.name", "errors.deadletterqueue.copy.record.enable"

@@ -4,10 +4,10 @@ import kafka
 import pytest
 from playwright.sync_api import expect
 
-import browser
-from cluster import eventually
-from group_setup import WAIT, begin_transaction, commit, produce
-from web_console import page_url, run_command
+from support.cluster import eventually
+from support.console import browser
+from support.console.group_setup import WAIT, begin_transaction, commit, produce
+from support.console.web_console import page_url, run_command
 
 KEYS = [*("abcdefghi"[:length] for length in range(1, 10)), "쿠폰-7", "é", "a&b=c +%", *map(str, range(40))]
 

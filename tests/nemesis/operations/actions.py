@@ -2,7 +2,6 @@
 import contextlib
 import json
 
-from cluster import looks
 from operations import events
 from operations.client import Failed
 from operations.commands import GaveUp
@@ -11,6 +10,7 @@ from operations.events import COMPACTED, LETTERS, PLAIN, QUEUE, RESULTS, WORKERS
 from operations.repairs import Repairs
 from operations.sequence import Step
 from operations.site import Site, retried
+from support.cluster import looks
 
 SETUP = (
     f"garam topic create {PLAIN} {RESULTS} {QUEUE} -p 1",

@@ -3,8 +3,8 @@ import struct
 import time
 from collections.abc import Iterable, Iterator
 
-import kafka_wire as wire
 from operations.events import Log
+from support import kafka_wire as wire
 
 TRANSACTIONAL, CONTROL = 0x10, 0x20
 COMMIT_KEY = b"\0\0\0\1"

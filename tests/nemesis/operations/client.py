@@ -4,13 +4,12 @@ import random
 import typing
 from collections.abc import Iterator, Mapping
 
-import kafka_wire as wire
-import schema_wire
-from cluster import looks
 from operations import batches
 from operations.events import INPUTS, NO_OFFSET, OFFSETS, PLAIN, WORKERS, Log
 from operations.nodes import Node
-from share_wire import Message
+from support import kafka_wire as wire, schema_wire
+from support.cluster import looks
+from support.share_wire import Message
 
 REQUEST_SECONDS = 2.0
 NETWORK_EXCEPTION, GROUP_ID_NOT_FOUND = 13, 69

@@ -7,8 +7,8 @@ import time
 import typing
 from collections.abc import Callable
 
-from cluster import PATIENCE
 from operations.events import History
+from support.cluster import PATIENCE
 
 API_TIMEOUT_MS = 4000  # Many commands run while brokers are down, and would wait for 20 s or more.
 ROUND_SECONDS = 0.3

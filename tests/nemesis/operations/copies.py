@@ -3,12 +3,12 @@ import contextlib
 import itertools
 from collections.abc import Iterator
 
-from cluster import looks
 from operations import events
 from operations.client import Client
 from operations.commands import GaveUp
 from operations.nodes import Node
 from operations.site import Site, retried
+from support.cluster import looks
 
 DESTINATION = 20
 SLOW_RATE = "3K"

@@ -3,11 +3,11 @@ import contextlib
 import pathlib
 import subprocess
 
-import kafka_wire as wire
-from cluster import Broker
 from operations import batches
 from operations.sequence import CONTROLLERS, Layout
-from ports import HOST, free_ports
+from support import kafka_wire as wire
+from support.cluster import Broker
+from support.ports import HOST, free_ports
 
 CLUSTER_ID = "AAECAwQFBgcICQoLDA0ODw"
 SETTINGS = {

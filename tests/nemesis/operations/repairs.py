@@ -2,12 +2,12 @@
 import json
 import time
 
-from cluster import PATIENCE, looks
 from operations import advice, events
 from operations.commands import GaveUp
 from operations.sequence import BROKERS
 from operations.site import Site
-from share_wire import Message
+from support.cluster import PATIENCE, looks
+from support.share_wire import Message
 
 RECOVER_SECONDS = 70  # The command itself waits a minute for its plan.
 FENCE_SECONDS = 15

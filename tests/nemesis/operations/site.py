@@ -6,13 +6,13 @@ import subprocess
 import typing
 from collections.abc import Callable, Iterable
 
-from cluster import PATIENCE, looks
 from operations import events
 from operations.client import Client, Failed
 from operations.commands import Commands, Ended, GaveUp
 from operations.nodes import Nodes
 from operations.sequence import Layout
 from operations.workloads import Workloads
+from support.cluster import PATIENCE, looks
 
 Result = typing.TypeVar("Result")
 

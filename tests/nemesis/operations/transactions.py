@@ -4,11 +4,11 @@ import dataclasses
 import functools
 from collections.abc import Callable
 
-from cluster import looks
 from operations import batches
 from operations.client import Client, Failed, Position, commit_of
 from operations.events import JOB, OFFSETS, TRANSACTIONS, History, TransactionCommit, Written
-from share_wire import Message
+from support.cluster import looks
+from support.share_wire import Message
 
 TIMEOUT_MS = 20_000
 INVALID_PRODUCER_EPOCH, CONCURRENT_TRANSACTIONS = 47, 51

@@ -5,12 +5,11 @@ import itertools
 import random
 from collections.abc import Callable
 
-import kafka_wire as wire
-import share_wire
 from operations import batches, events
 from operations.client import Client, Failed, Position, commit_of
 from operations.events import COMPACTED, INPUTS, JOB, OFFSETS, PLAIN, QUEUE, READERS, RESULTS, WORKERS
 from operations.transactions import Producer
+from support import kafka_wire as wire, share_wire
 
 KEYS = 3
 PAYERS = ("pay", "bill", "refund")

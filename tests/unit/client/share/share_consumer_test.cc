@@ -1,4 +1,5 @@
-// The pure parts of the share consumer. tests/e2e/test_share_consumer.py covers its threads.
+// The pure parts of the share consumer. tests/e2e/kafka_commands/test_share_consumer.py
+// covers its threads.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

@@ -10,8 +10,8 @@ import org.springframework.kafka.config.ShareKafkaListenerContainerFactory;
 import org.springframework.kafka.core.DefaultShareConsumerFactory;
 
 /**
- * A share listener that prints the events of tests/e2e/share_worker.py. It throws an exception for
- * the value "bad", so that Spring rejects the record.
+ * A share listener that prints the events of tests/e2e/clients/python/share_worker.py. It throws an
+ * exception for the value "bad", so that Spring rejects the record.
  */
 @EnableKafka
 public class ShareListenerApp {

@@ -1,5 +1,5 @@
 // ShareFetch, ShareAcknowledge and DescribeShareWindows, with the real share service. The error
-// codes of invalid requests are in tests/e2e/test_share_misuse.py.
+// codes of invalid requests are in tests/e2e/share_groups/test_share_misuse.py.
 #include "proto/kafka/share_fetch.h"
 
 #include <gmock/gmock.h>

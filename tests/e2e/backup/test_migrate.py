@@ -1,0 +1,132 @@
+"""garam migrate, from Garam and from Apache Kafka."""
+import select
+import subprocess
+
+import pytest
+
+from support import copies
+from support.cluster import eventually
+from support.copies import SETTINGS, garam
+
+
+@pytest.fixture(params=["garam", pytest.param("kafka", marks=pytest.mark.long)])
+def source(request, make_cluster, monkeypatch):
+    with monkeypatch.context() as patch:
+        if request.param == "kafka":
+            patch.setenv("GARAMD", "kafka")
+        return make_cluster(1, SETTINGS).start()
+
+
+@pytest.fixture
+def follow():
+    """follow(command) starts a migration and waits until it has caught up."""
+    started = []
+
+    def start(command):
+        started.append(subprocess.Popen(command, stdout=subprocess.PIPE, text=True))
+        assert select.select([started[-1].stdout], [], [], copies.SECONDS)[0]
+        assert "Following the source" in started[-1].stdout.readline()
+        return started[-1]
+
+    yield start
+    for process in started:
+        process.kill()
+        process.communicate()
+
+
+def consume(consumer, count):
+    """Reads that many records and commits. Returns their partitions and offsets."""
+    seen = []
+    for _ in range(count):
+        message = consumer.poll(copies.SECONDS)
+        assert message is not None and not message.error()
+        seen.append((message.partition(), message.offset()))
+    consumer.commit(asynchronous=False)
+    return seen
+
+
+def test_a_group_sees_each_record_once_across_the_cut_over(source, make_cluster, follow, tmp_path):
+    destination = make_cluster(3, SETTINGS).start()
+    migrate = ("migrate", "--from", source.bootstrap(), "--replicas", 3)
+    cut_over = (*migrate, "--cut-over", "--quiet-period", 0)
+    source.create_topic("plain", 2)
+    source.create_topic("transactions", 1)
+    for codec in copies.CODECS:
+        copies.write(source, "plain", 20, 2, 200, compression_type=codec)
+    copies.write_transactions(source, "transactions")
+    copies.write_compacted(source, "compacted")
+    consumer = copies.consumer_of(source, "billing")
+    consumer.subscribe(["plain"])
+    seen = consume(consumer, 30)
+
+    follow(copies.command(destination, *migrate)).kill()
+    follower = follow(copies.command(destination, *migrate))
+    destination.leader("plain").kill()
+    garam(source, "topic", "alter", "plain", "--partitions", 3, "--set", "retention.ms=99999999")
+    source.wait_whole("plain", 3)
+    copies.write(source, "plain", 30, 3)
+    eventually(lambda: len(destination.leaders("plain")) == 3 and copies.offsets_of(destination, "plain", 2)[1] == 10,
+               what="the records of the new partition")
+    next(broker for broker in destination.brokers.values() if not broker.is_running()).start()
+    source.create_topic("late", 1)
+    copies.write(source, "late", 3)
+    seen += consume(consumer, 30)
+
+    assert "still have members in the source: billing" in garam(destination, *cut_over, code=1)
+    consumer.close()
+    producer = copies.producer_of(source, transactional_id="slow")
+    producer.init_transactions(copies.SECONDS)
+    producer.begin_transaction()
+    producer.produce("late", b"last", partition=0)
+    copies.flush(producer)
+    assert "late-0 has new records or an open transaction" in garam(destination, *cut_over, code=1)
+    producer.commit_transaction(copies.SECONDS)
+    eventually(lambda: copies.offsets_of(source, "late")[1] == 5, what="the marker")
+    assert "Migrated 4 topics and the offsets of 1 group" in garam(destination, *cut_over)
+    assert follower.wait(copies.SECONDS) == 0
+
+    for topic in "plain", "transactions", "compacted", "late":
+        copies.assert_same(source, destination, topic)
+    assert copies.own_configs(destination, "plain") == {"retention.ms": "99999999"}
+    copies.write(destination, "plain", 6, 3)
+    consumer = copies.consumer_of(destination, "billing")
+    consumer.subscribe(["plain"])
+    seen += consume(consumer, 136 - len(seen))
+    consumer.close()
+    assert sorted(seen) == [record[:2] for record in copies.read(destination, "plain")]
+    assert "already exists" in garam(destination, *cut_over, code=1)
+
+    garam(source, "backup", tmp_path / "backup")
+    assert copies.copied_records(garam(source, "backup", tmp_path / "backup")) == 0
+    assert "The backup is intact: 142 records" in garam(source, "backup", "--verify", tmp_path / "backup")
+
+
+def test_a_forced_cut_over_of_one_topic_leaves_the_others_following(make_cluster, follow):
+    source, destination = make_cluster(1, SETTINGS).start(), make_cluster(1, SETTINGS).start()
+    migrate = ("migrate", "--from", source.bootstrap())
+    for topic in "first", "second":
+        source.create_topic(topic, 1)
+        copies.write(source, topic, 4)
+    consumer = copies.consumer_of(source, "billing")
+    consumer.subscribe(["first"])
+    consume(consumer, 2)
+    follow(copies.command(destination, *migrate))
+    garam(destination, *migrate, "--topic", "first", "--cut-over", "--force")
+    consumer.close()
+    assert copies.committed(destination, "billing", "first") == (2, None)
+    for topic in "first", "second":
+        copies.write(source, topic, 1)
+    eventually(lambda: copies.offsets_of(destination, "second") == (0, 5), what="the new record")
+    assert copies.offsets_of(destination, "first") == (0, 4)
+
+
+def test_the_commands_of_the_manual(make_cluster, tmp_path):
+    source, destination = make_cluster(1, SETTINGS).start(), make_cluster(1, SETTINGS).start()
+    for topic in "orders", "payments":
+        source.create_topic(topic, 3)
+        copies.write(source, topic, 6, 3)
+        copies.commit(source, "billing", topic, 1)
+    copies.play_page("docs/migration.md", tmp_path, destination.bootstrap(), {
+        "kafka1:9092": source.bootstrap(), "until the cut-over.": "until the cut-over.\n^C",
+        "--cut-over": "--cut-over --quiet-period 0"})
+    copies.assert_same(source, destination, "orders")

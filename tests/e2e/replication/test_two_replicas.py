@@ -1,0 +1,293 @@
+"""Topics with two replicas stay available when one broker dies, as on Kafka, and lose no acknowledged record."""
+import json
+import pathlib
+import signal
+import statistics
+import time
+import typing
+
+import pytest
+from confluent_kafka import Producer
+from confluent_kafka.admin import NewTopic
+
+from replication.test_failover import terminate
+from startup.test_layouts import with_controllers
+from storage.test_retention import admin_call, alter
+from support import garam_tools, kafka_tools, kafka_wire as wire, ledger
+from support.cluster import HOST, PATIENCE, Broker, Cluster, eventually, free_ports
+from support.writer import Writers
+
+CLIENT = "reconnecting"  # librdkafka.
+RATE = round(600 / PATIENCE)  # Records per second, over all partitions of a topic.
+GAP_MAX = 3.0  # Seconds that a partition may go without an acknowledgement. Generous, for busy machines.
+FREEZE = 3.0
+NOT_ENOUGH_REPLICAS = 19
+MARK = "what lies before this is committed"
+
+
+def create(cluster: Cluster, topic: str, replicas: list[int], **configs: str) -> None:
+    """Creates a topic with one partition and waits for its witness. The first replica is the preferred leader."""
+    admin_call(cluster, "create_topics", [NewTopic(
+        topic, 1, replica_assignment=[replicas],
+        config={key.replace("_", "."): value for key, value in configs.items()})])
+    cluster.wait_whole(topic, 1)
+    wait_leader(cluster, topic, replicas[0])
+    await_members(cluster, topic)
+
+
+def produce(cluster: Cluster, topic: str, value: str, seconds: float = 20) -> None:
+    """Produces to partition 0 with acks=all, and checks that the record is acknowledged."""
+    results: list[object] = []
+    producer = Producer({"bootstrap.servers": cluster.bootstrap(), "acks": "all",
+                         "message.timeout.ms": int(seconds * PATIENCE * 1000)})
+    producer.produce(topic, value, partition=0, on_delivery=lambda error, _: results.append(error))
+    assert producer.flush(seconds * PATIENCE + 5) == 0
+    assert results == [None]
+
+
+def await_members(cluster: Cluster, topic: str) -> None:
+    """Waits for the witness, which clients cannot see. Adding it takes two log entries, one before each record."""
+    produce(cluster, topic, MARK)
+    produce(cluster, topic, MARK)
+
+
+def stored(cluster: Cluster, topic: str) -> list[str]:
+    """Returns the values in partition 0 as the leader serves them, without MARK records."""
+    values = [record.value.decode() for batch in cluster.read_partition(topic, 0)
+              for record in wire.records(batch)]
+    return [value for value in values if value != MARK]
+
+
+def wait_leader(cluster: Cluster, topic: str, leader: int) -> None:
+    """Waits until every running broker reports `leader` as the leader."""
+    eventually(lambda: all(cluster.leaders(topic, node=broker.node)[0] == leader
+                           for broker in cluster.running()), what=f"{leader} leads {topic}")
+
+
+# --- under writers --------------------------------------------------------------------------------
+
+
+class LoadedCluster:
+    """A cluster with a topic of two replicas and one of three, both written to with acks=all."""
+
+    def __init__(self, cluster: Cluster, partitions: int, directory: pathlib.Path) -> None:
+        self.cluster = cluster
+        self.partitions = partitions
+        self.writers: dict[str, Writers] = {}
+        self.gaps: dict[str, list[float]] = {}
+        for topic, replicas in (("two", 2), ("three", 3)):
+            cluster.create_topic(topic, partitions, replicas)
+            (directory / topic).mkdir()
+            self.writers[topic] = Writers([CLIENT], cluster, topic, partitions, RATE, directory / topic)
+            self.gaps[topic] = []
+
+    def wait_acks(self) -> None:
+        """Waits for a new acknowledgement in every partition of both topics."""
+        for writers in self.writers.values():
+            writers.wait_acks(time.monotonic(), 1)
+
+    def kill(self, victim: Broker) -> None:
+        self.wait_acks()
+        at = time.monotonic()
+        victim.kill()
+        self.wait_acks()
+        victim.start()
+        self._catch_up(f"kill -9 of broker {victim.node}", at)
+
+    def freeze(self, victim: Broker) -> None:
+        self.wait_acks()
+        at = time.monotonic()
+        victim.signal(signal.SIGSTOP)
+        time.sleep(FREEZE)  # The pause itself is the fault under test.
+        victim.signal(signal.SIGCONT)
+        self.wait_acks()
+        self._catch_up(f"SIGSTOP of broker {victim.node} for {FREEZE:.0f} s", at)
+
+    def _catch_up(self, what: str, at: float) -> None:
+        """Waits until the broker has caught up, and records the longest gap between acknowledgements."""
+        until = time.monotonic()
+        self.cluster.wait_ready()
+        for topic, writers in self.writers.items():
+            self.cluster.wait_whole(topic, self.partitions)
+            self.gaps[topic].append(writers.longest_gap(CLIENT, at, until))
+        shown = ", ".join(f"{topic} {gaps[-1] * 1000:.0f} ms" for topic, gaps in self.gaps.items())
+        print(f"{what}: longest gaps {shown}")
+
+    def settle(self) -> None:
+        """Checks that the logs contain every acknowledged record."""
+        for topic, writers in self.writers.items():
+            writers.stop()
+            (writer,) = writers.writers
+            assert not writer.errors, writer.errors[:5]
+            extra = ledger.check(self.cluster, topic, self.partitions, writers.acks())
+            print(f"{topic}: {len(writers.acks())} acknowledged and found, {extra} more in the log")
+
+    def close(self) -> None:
+        for writers in self.writers.values():
+            writers.close()
+
+
+@pytest.mark.parametrize("partitions, kills, freezes", [
+    pytest.param(3, 2, 1, id="short"),
+    pytest.param(12, 20, 3, id="long", marks=pytest.mark.long),
+])
+def test_failures_lose_nothing_and_stall_writes_only_briefly(
+        three: Cluster, tmp_path: pathlib.Path, partitions: int, kills: int, freezes: int) -> None:
+    loaded = LoadedCluster(three, partitions, tmp_path)
+    try:
+        loaded.wait_acks()  # After this, the partitions have their witnesses: see await_members.
+        for number in range(kills):
+            loaded.kill(three[1 + number % 3])
+        for number in range(freezes):
+            loaded.freeze(three[3 - number % 3])
+        loaded.settle()
+    finally:
+        loaded.close()
+    two, with_three = loaded.gaps["two"], loaded.gaps["three"]
+    assert max(two) <= FREEZE + GAP_MAX * PATIENCE
+    # The gaps with two replicas equal those with three, apart from the noise of a busy machine.
+    assert statistics.median(two) <= 1.5 * statistics.median(with_three) + 0.5 * PATIENCE
+
+
+# --- step by step ---------------------------------------------------------------------------------
+
+
+def test_min_insync_replicas_is_lowered_to_the_replication_factor(three: Cluster) -> None:
+    create(three, "capped", [1, 2], min_insync_replicas="3")
+
+    def acknowledged() -> bool:
+        with three[1].connect() as leader:
+            return leader.produce("capped", 0, wire.batch([b"all"])).error == wire.NONE
+
+    eventually(acknowledged, what="acks=all is acknowledged")
+
+
+def test_min_insync_replicas_is_kept_with_one_broker_dead(three: Cluster) -> None:
+    create(three, "strict", [1, 2], min_insync_replicas="2")
+    three[2].kill()
+
+    def refused() -> bool:
+        with three[1].connect() as leader:
+            return leader.produce("strict", 0, wire.batch([b"all"])).error == NOT_ENOUGH_REPLICAS
+
+    eventually(refused, what="acks=all is refused")
+    with three[1].connect() as leader:
+        assert leader.produce("strict", 0, wire.batch([b"one"]), acks=1).error == wire.NONE
+    # With acks=1, the response may come before the leader can commit without the dead replica.
+    eventually(lambda: "one" in stored(three, "strict"), what="the record can be read")
+    three[2].start()
+    three.wait_whole("strict", 1)
+    produce(three, "strict", "both")
+
+
+def test_an_out_of_sync_replica_leads_only_with_unclean_elections(three: Cluster) -> None:
+    for topic, unclean in (("careful", "false"), ("careless", "true")):
+        create(three, topic, [1, 2], unclean_leader_election_enable=unclean)
+        produce(three, topic, "both have it")
+    three[2].kill()
+    for topic in ("careful", "careless"):
+        produce(three, topic, "1 has it")
+    three[1].kill()
+    three[2].settings["garam.http.listener"] = f"{HOST}:{free_ports(1)[0]}"
+    three[2].start()
+    three.wait_ready()
+
+    wait_leader(three, "careless", 2)
+    produce(three, "careless", "2 has it")
+    _, metrics = three.admin(2, "/metrics")
+    assert 'garam_raft_leader_changes_total{topic="careless",reason="unclean"} 1\n' in metrics
+    assert "\nkafka_controller_controllerstats_uncleanleaderelections_total 1\n" in metrics
+    eventually(lambda: "partition careful-0 has no leader" in three[2].log_text(), what="broker 2 says why")
+    (line,) = [line for line in three[2].log_text().splitlines() if "careful-0 has no leader" in line]
+    assert "unclean.leader.election.enable=true" in line
+    shown = three.metadata(["careful"], node=3).topics["careful"].partitions[0]
+    assert (shown.error, shown.leader) == (wire.LEADER_NOT_AVAILABLE, -1)
+
+    three[1].start()
+    three.wait_ready()
+    for topic, values in (("careful", ["both have it", "1 has it"]),
+                          ("careless", ["both have it", "2 has it"])):
+        three.wait_whole(topic, 1)
+        assert stored(three, topic) == values
+    three[2].kill()
+    wait_leader(three, "careless", 1)
+    assert stored(three, "careless") == ["both have it", "2 has it"]
+
+
+def test_unclean_elections_can_be_enabled_on_an_offline_partition(three: Cluster) -> None:
+    create(three, "given-up", [1, 2])
+    three[2].kill()
+    produce(three, "given-up", "lost")
+    three[1].kill()
+    three[2].start()
+    three.wait_ready()
+    eventually(lambda: "partition given-up-0 has no leader" in three[2].log_text(), what="broker 2 says why")
+    alter(three, "given-up", unclean_leader_election_enable="true")
+    wait_leader(three, "given-up", 2)
+    produce(three, "given-up", "kept")
+    assert stored(three, "given-up") == ["kept"]
+
+
+def test_the_witness_is_drained_and_unregistered(make_cluster: typing.Callable[..., Cluster]) -> None:
+    four = make_cluster(3)
+    four[2].settings["garam.http.listener"] = f"{HOST}:{free_ports(1)[0]}"
+    four.start()
+    create(four, "kept", [1, 2])  # Broker 3 is the only possible witness.
+    produce(four, "kept", "first")
+    four.add(4).start()
+    four.wait_ready([1, 2, 3, 4])
+    status, text = four.admin(2, "/admin/brokers/3/drain", post=True)
+    assert status == 202, text
+    eventually(lambda: json.loads(four.admin(2, "/admin/brokers/3")[1])["partitions"] == 0,
+               what="broker 3 is empty")
+    ended = garam_tools.call("kafka-cluster", four.bootstrap(), "unregister", "--id", 3)
+    assert ended.code == 0, ended.err
+    terminate(four[3])
+    assert four.replicas("kept") == [[1, 2]]
+    await_members(four, "kept")
+    four[1].kill()
+    wait_leader(four, "kept", 2)
+    produce(four, "kept", "second")
+    assert stored(four, "kept") == ["first", "second"]
+
+
+def test_a_replica_moves_to_the_witness_while_another_is_dead(
+        three: Cluster, tmp_path: pathlib.Path) -> None:
+    create(three, "moved", [1, 2])
+    produce(three, "moved", "first")
+    three[2].kill()
+    produce(three, "moved", "second")
+    eventually(lambda: 2 not in three.metadata().brokers, what="broker 2 is no longer listed")
+    plan = tmp_path / "plan.json"
+    plan.write_text(kafka_tools.assignment("moved", [[1, 3]]))
+    ended = garam_tools.call("kafka-reassign-partitions", three.bootstrap(), "--reassignment-json-file",
+                             plan, "--execute")
+    assert ended.code == 0, ended.err
+    eventually(lambda: three.replicas("moved") == [[1, 3]], what="the move")
+    three.wait_whole("moved", 1)
+    produce(three, "moved", "third")
+    three[2].start()  # Broker 2 can now become the witness.
+    three.wait_ready()
+    assert stored(three, "moved") == ["first", "second", "third"]
+
+
+@pytest.mark.long
+def test_a_replica_and_then_the_witness_lose_their_disks(make_cluster, request):
+    cluster = make_cluster(4)
+    with_controllers(cluster, 1, "controller.quorum.voters")
+    controller = cluster.brokers.pop(4)  # It does not respond to the requests of clients.
+    request.addfinalizer(controller.kill)
+    controller.start()
+    create(cluster.start(), "alone", [1, 2])
+    cluster[2].kill()
+    produce(cluster, "alone", "first")
+    cluster[3].kill()
+    for node in 2, 3:
+        cluster[node].wipe()
+        cluster[node].start()
+        cluster.wait_ready()
+    cluster.wait_whole("alone", 1)
+    await_members(cluster, "alone")
+    cluster[1].kill()
+    produce(cluster, "alone", "second")
+    assert stored(cluster, "alone") == ["first", "second"]

@@ -1,0 +1,1 @@
+"""The code that the tests of the web console share."""
