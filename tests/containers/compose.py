@@ -3,9 +3,13 @@ import json
 import pathlib
 import typing
 
-from conftest import ROOT
 from engine import Engine
 from support.cluster import eventually
+from support.paths import ROOT
+
+BROKERS = ("kafka1", "kafka2", "kafka3")
+# Compose files of courses start this image next to the brokers. Here it contains Debian's ZooKeeper.
+ZOOKEEPER = "confluentinc/cp-zookeeper:7.5.1"
 
 
 class Compose:

@@ -5,13 +5,11 @@ import typing
 import pytest
 
 import debian
-from engine import Engine
+from compose import ZOOKEEPER
+from debian import BASE
+from engine import WORK, Engine
+from support.paths import ROOT
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-WORK = ROOT / "build" / "containers"
-BASE = "debian:bookworm-slim"
-# Compose files of courses start this image next to the brokers. Here it contains Debian's ZooKeeper.
-ZOOKEEPER = "confluentinc/cp-zookeeper:7.5.1"
 ZOOKEEPER_IMAGE = f"""
 FROM {BASE}
 RUN mkdir --parents /usr/share/man/man1 && \\

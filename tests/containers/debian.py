@@ -9,6 +9,7 @@ import subprocess
 from support import cache
 
 SUITE = "bookworm"
+BASE = "debian:bookworm-slim"
 # Needed by the image, by the package test, which runs a whole system in a container, and by ZooKeeper.
 INSTALLED_LATER = ("netcat-openbsd", "systemd", "systemd-sysv", "kcat", "libzookeeper-java", "default-jre-headless")
 # As in the official image: no manuals, no translations and no fsync.

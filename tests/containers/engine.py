@@ -11,7 +11,9 @@ import subprocess
 import tempfile
 
 from support.cluster import eventually
+from support.paths import ROOT
 
+WORK = ROOT / "build" / "containers"
 START_SECONDS = 60
 
 

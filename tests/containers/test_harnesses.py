@@ -6,11 +6,11 @@ import sys
 
 import pytest
 
-from conftest import ROOT, WORK
-from engine import Engine
+from container import inside, start, topics
+from engine import WORK, Engine
 from support import client_programs
 from support.cluster import eventually
-from test_image import inside, start, topics
+from support.paths import ROOT
 
 HARNESSES = pathlib.Path(__file__).parent / "harnesses"
 

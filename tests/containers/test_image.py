@@ -2,41 +2,17 @@
 import json
 import pathlib
 import time
-import typing
 
 import pytest
 
-from conftest import BASE
+from container import inside, start, topics
+from debian import BASE
 from engine import Engine
 from support.cluster import PATIENCE, eventually
 
-READY_SECONDS = 30
 SIZE_MAX = 60 << 20
 # `docker stop` kills the container after ten seconds.
 STOP_SECONDS = 8
-
-
-def start(engine: Engine, *options: object, command: typing.Sequence[str] = ()) -> None:
-    """Starts a container named kafka and waits until it is healthy."""
-    engine.docker("run", "--detach", "--name", "kafka", *options, "garam", *command)
-    wait_healthy(engine, "kafka")
-
-
-def wait_healthy(engine: Engine, container: str) -> None:
-    def healthy() -> bool:
-        state = json.loads(engine.docker("inspect", "--format", "{{json .State}}", container))
-        assert state["Running"], engine.run("docker", "logs", container).stderr
-        return state["Health"]["Status"] == "healthy"
-
-    eventually(healthy, READY_SECONDS, f"{container} is healthy", pause=0.1)
-
-
-def inside(engine: Engine, script: str) -> str:
-    return engine.docker("exec", "kafka", "bash", "-c", script)
-
-
-def topics(engine: Engine, server: str = "localhost:9092") -> list[str]:
-    return inside(engine, f"kafka-topics --bootstrap-server {server} --list").split()
 
 
 def test_the_image_adds_little_to_its_base(engine: Engine) -> None:

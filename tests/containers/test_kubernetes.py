@@ -5,9 +5,9 @@ import typing
 import kubernetes_validate
 import yaml
 
+from container import wait_healthy
 from engine import Engine
 from support.cluster import eventually
-from test_image import wait_healthy
 
 MANIFEST = pathlib.Path(__file__).resolve().parents[2] / "deploy" / "kubernetes" / "garam.yaml"
 OLDEST = "1.28"

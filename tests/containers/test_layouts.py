@@ -5,11 +5,9 @@ import typing
 
 import pytest
 
-from compose import Compose
-from conftest import ZOOKEEPER
+from compose import BROKERS, ZOOKEEPER, Compose
 from engine import Engine
 
-BROKERS = ("kafka1", "kafka2", "kafka3")
 ZOOKEEPER_SERVICE = {"zookeeper": {"image": ZOOKEEPER, "container_name": "zookeeper"}}
 
 

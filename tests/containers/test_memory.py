@@ -4,9 +4,8 @@ import pathlib
 
 import pytest
 
-from compose import Compose
+from compose import BROKERS, Compose
 from engine import Engine
-from test_layouts import BROKERS
 
 PRODUCERS = 4
 RECORDS = 250_000

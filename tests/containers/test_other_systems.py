@@ -8,7 +8,7 @@ import pytest
 
 import clone
 import debian
-from conftest import ROOT
+from support.paths import ROOT
 
 pytestmark = pytest.mark.long
 

@@ -7,9 +7,10 @@ import pytest
 
 import clone
 import debian
-from conftest import BASE, ROOT
+from debian import BASE
 from engine import Engine
 from support.cluster import eventually
+from support.paths import ROOT
 
 DOCKERFILE = """
 FROM debian:bookworm-slim

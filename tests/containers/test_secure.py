@@ -3,8 +3,8 @@ import pathlib
 import re
 import shlex
 
-from conftest import ROOT
 from engine import Engine
+from support.paths import ROOT
 
 
 def test_the_printed_settings_work_and_others_are_refused(engine: Engine, tmp_path: pathlib.Path) -> None:

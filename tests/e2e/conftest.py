@@ -5,6 +5,8 @@ import signal
 
 import pytest
 
+pytest.register_assert_rewrite("support")
+
 from support import garam_tools, kafka_tools
 from support.cluster import Cluster
 from support.kafka_broker import IS_KAFKA
@@ -69,9 +71,9 @@ def either_commands(request, monkeypatch):
 
 
 @pytest.fixture(scope="module")
-def broker_settings():
+def broker_settings(request):
     """The broker configuration of the `three` and `shared` clusters. A module can override this fixture."""
-    return {}
+    return getattr(request, "param", None) or {}
 
 
 @pytest.fixture

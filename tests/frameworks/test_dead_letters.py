@@ -7,12 +7,12 @@ import pytest
 from playwright.sync_api import expect, sync_playwright
 
 import maven
+from connect_worker import WAIT, Worker
 from programs import Programs
 from support.cluster import Cluster, eventually
 from support.console import browser, web_console
 from support.console.letters_support import dlq, dlq_json, stored
 from support.console.records_support import produce
-from test_connect import WAIT, Worker
 
 
 @pytest.fixture(scope="module")

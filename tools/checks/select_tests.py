@@ -5,89 +5,80 @@ import json
 import pathlib
 import re
 import subprocess
+from collections.abc import Iterable
+
+import check_test_imports
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
+E2E = ROOT / "tests" / "e2e"
 
 # These end-to-end files run after every change.
 ALWAYS = "readme kcat_round_trip"
-# The end-to-end files, without test_ and .py, for a path that begins with the key. The longest key counts.
-# A name that ends in a slash stands for all files of that subdirectory.
+# The end-to-end tests for a path that begins with the key. The longest key counts. A name that ends in a slash is a
+# directory of tests/e2e/. Any other name is a file, without test_ and .py.
 END_TO_END = {
     "broker/": "failover metadata start stop",
-    "broker/app/": "addresses start stop two_shards layouts emptied_voters",
+    "broker/app/": "startup/ emptied_voters two_shards",
     "broker/asio/": "bad_input small_requests two_shards",
-    "broker/cluster/": "addresses failover membership metadata upgrade layouts read_only recover emptied_voters",
-    "broker/config/": "config_providers security_images configs released_settings start layouts",
-    "broker/config/jmx_": "jmx_exporter",
+    "broker/cluster/": "majority_loss/ replication/ addresses degraded layouts metadata upgrade",
+    "broker/cluster_metrics/": "monitoring/",
+    "broker/config/": "config/ jmx_exporter layouts released_settings security_images start",
     "broker/console/": "console/",
-    "broker/gateway/": "bad_input clients compression epochs refusals small_requests",
-    "broker/gateway/access.cc": "authorization",
-    "broker/gateway/handlers/": "admin authorization beginners_errors clients commands transaction_errors uis",
-    "broker/gateway/handlers/records/restore_records.cc": "backup",
-    "broker/gateway/handlers/share_": "authorization share_delivery share_misuse",
-    "broker/gateway/share_": "share_clients share_delivery share_misuse",
-    "broker/gateway/login": "logins secure_clients",
-    "broker/security/": "logins private_files revocation",
-    "broker/share/": "share_delivery share_misuse share_recovery",
+    "broker/gateway/": "protocol/ authorization clients logins secure_clients",
+    "broker/gateway/handlers/": "applications/ admin authorization commands",
+    "broker/gateway/handlers/records/": "protocol/ authorization backup clients",
+    "broker/gateway/handlers/share/": "share_groups/ authorization",
+    "broker/gateway/handlers/transactions/": "transactions/ authorization",
+    "broker/gateway/share_": "share_groups/",
     "broker/http/": "console/ http_security jmx_exporter metrics",
-    "broker/partition/": "compaction hanging_transactions idempotence log_start nearby_reads read_only transactions "
-                         "upgrade",
+    "broker/partition/": "transactions/ compaction idempotence log_start nearby_reads read_only upgrade",
     "broker/peers/": "addresses failover layouts peer_ports peer_security slow_dns",
-    "broker/cluster/degradation_": "degraded",
     "broker/quota/": "admin",
-    "broker/replica/": "degraded disks durability_trace failover log_start",
-    "broker/cluster_metrics/": "metrics monitoring one_truth",
-    "broker/share/cluster/": "share_dead_letters",
-    "broker/transactions/": "bank decided_transactions transactions",
+    "broker/records/": "protocol/ clients",
+    "broker/replica/": "storage/ failover",
+    "broker/security/": "security/",
+    "broker/share/": "share_groups/",
+    "broker/transactions/": "transactions/",
     "broker/upkeep/": "compaction disks retention",
-    "cli/": "command_parity garam",
-    "client/admin/": "balance command_parity console/ garam garam_group one_truth security_commands share_group_admin",
-    "client/backup/": "backup backup_security copy_consistency copy_outages migrate share_group_admin",
-    "client/browse/": "console/",
-    "cli/client/": "garam wrong_port",
-    "cli/client/share_": "share_consumer",
-    "client/requests/share_groups": "command_parity share_group_admin",
-    "client/dead_letters/": "console/",
+    "cli/": "garam_commands/ command_parity",
     "cli/experiment/": "experiment",
-    "cli/garam/": "balance beginners_errors garam garam_group garam_records security_commands",
-    "cli/garam/records/dlq": "console/ garam",
-    "cli/garam/groups/group": "garam garam_group security_commands share_group_admin",
-    "cli/garam/share_": "share_group_admin",
-    "cli/garam/cluster/health": "garam read_only",
-    "cli/garam/cluster/recover": "recover recover_stale",
-    "cli/garam/backup/backup.cc": "backup backup_security migrate",
-    "cli/garam/backup/backup_security.cc": "backup_security",
-    "cli/garam/backup/backup_security.h": "backup_security",
-    "cli/kafka/": "command_parity commands console script_commands security_commands share_consumer",
+    "cli/garam/": "garam_commands/ beginners_errors security_commands share_group_admin",
+    "cli/garam/backup/": "backup/",
+    "cli/garam/cluster/": "majority_loss/ balance garam",
+    "cli/garam/records/": "garam_commands/ console_dead_letters",
+    "cli/kafka/": "kafka_commands/ security_commands",
+    "client/": "garam_commands/ kafka_commands/",
+    "client/admin/": "console/ garam_commands/ command_parity one_truth security_commands share_group_admin",
+    "client/backup/": "backup/ share_group_admin",
+    "client/browse/": "console/",
+    "client/dead_letters/": "console/",
     "client/rdkafka/": "command_input console garam_records read_only",
+    "client/requests/": "command_parity commands garam garam_group share_group_admin",
+    "client/share/": "share_consumer",
     "common/": "clients compression",
-    "security/sasl/": "logins secure_clients",
-    "security/tls/": "logins revocation secure_clients",
-    "coordinator/groups/": "consumer_groups_848 group_clients groups labs streams_groups",
-    "coordinator/groups/share/": "share_membership share_misuse",
+    "console/": "console/",
+    "coordinator/groups/": "groups/ labs",
+    "coordinator/groups/share/": "share_groups/",
     "coordinator/metadata/": "admin configs layouts membership reassign recover upgrade",
-    "coordinator/transactions/": "decided_transactions transaction_errors transactions upgrade",
+    "coordinator/transactions/": "transactions/ upgrade",
     "deploy/": "dev_cluster",
-    "deploy/monitoring/": "monitoring one_truth",
+    "deploy/monitoring/": "monitoring/",
     "deploy/secure/": "http_security",
     "dev": "dev_cluster",
     "docs/backup.md": "backup",
     "docs/broker-configs.md": "configs",
     "docs/metrics.md": "metrics",
-    "docs/recovery.md": "recover",
     "docs/migration.md": "migrate",
-    "docs/security.md": "tutorials",
-    "docs/share-groups.md": "readme tutorials",
-    "docs/tutorial.md": "tutorials",
+    "docs/recovery.md": "recover",
+    "docs/security.md": "manual/",
+    "docs/share-groups.md": "manual/",
+    "docs/tutorial.md": "manual/",
     "proto/": "clients upgrade",
-    "raft/": "failover reassign two_replicas",
-    "storage/": "degraded disks durability_trace journal retention upgrade",
+    "raft/": "replication/",
+    "security/": "security/",
+    "storage/": "storage/ upgrade",
     "storage/compaction/": "compaction",
-    "tests/e2e/clients/": "group_clients share_clients transactions uis",
-    "tests/e2e/commands/": "commands",
-    "tests/e2e/console/": "console/",
-    "tests/e2e/labs/": "labs",
-    "tests/e2e/parity/": "command_parity",
+    "tests/e2e/clients/": "applications/ group_clients share_clients transactions bank",
     "tests/released_settings/": "released_settings",
     "tests/stored/": "upgrade",
 }
@@ -95,17 +86,33 @@ END_TO_END = {
 UNIT_TEST = re.compile(r"^(?:TYPED_)?TEST(?:_[FP])?\(\s*(\w+),\s*(\w+)\)", re.MULTILINE)
 
 
-def end_to_end_files(changed: list[str]) -> list[str]:
+def files_named(name: str) -> list[pathlib.Path]:
+    """The files for a name in END_TO_END."""
+    return list(E2E.glob(f"{name}test_*.py" if name.endswith("/") else f"*/test_{name}.py"))
+
+
+def files_using(path: pathlib.Path) -> list[pathlib.Path]:
+    """For a path in tests/e2e/: the test file itself, the files that import a support module, or a subject's files."""
+    if path.match("test_*.py"):
+        return [path] if path.exists() else []
+    parts = path.relative_to(E2E).with_suffix("").parts
+    if parts[0] != "support":
+        return files_named(f"{parts[0]}/")
+    return [file for file in files_named("*/")
+            if any(f"{name}.".startswith(".".join(parts) + ".") for _, name in check_test_imports.imported_names(file))]
+
+
+def end_to_end_files(changed: Iterable[str]) -> list[str]:
     """The end-to-end files that belong to the changed paths."""
     names = ALWAYS.split()
+    files = []
     for path in changed:
-        keys = [key for key in END_TO_END if path.startswith(key)]
-        names += END_TO_END[max(keys, key=len)].split() if keys else []
-        names += re.findall(r"^tests/e2e/test_(\w+)\.py$", path)
-    files = {f"tests/e2e/test_{name}.py" for name in names if not name.endswith("/")}
-    files |= {file.relative_to(ROOT).as_posix() for name in names if name.endswith("/")
-              for file in (ROOT / "tests/e2e" / name).glob("test_*.py")}
-    return sorted(files)
+        if keys := [key for key in END_TO_END if path.startswith(key)]:
+            names += END_TO_END[max(keys, key=len)].split()
+        elif path.startswith("tests/e2e/"):
+            files += files_using(ROOT / path)
+    files += [file for name in names for file in files_named(name)]
+    return sorted({file.relative_to(ROOT).as_posix() for file in files})
 
 
 def matches(words: list[str], *names: str) -> bool:
@@ -155,11 +162,11 @@ def main() -> None:
     parser.add_argument("words", nargs="*", help="the changed paths, or parts of test names")
     options = parser.parse_args()
     if options.what == "changed":
-        found = [file for file in end_to_end_files(options.words) if (ROOT / file).exists()]
+        found = end_to_end_files(options.words)
     elif options.what == "unit":
         found = unit_selections(options.words, ROOT / "build" / "release")
     else:
-        found = end_to_end_selections(options.words, ROOT / "tests" / "e2e")
+        found = end_to_end_selections(options.words, E2E)
     for line in found:
         print(line)
 

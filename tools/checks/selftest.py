@@ -10,6 +10,7 @@ import check_functions
 import check_headers
 import check_layering
 import check_pages
+import check_test_imports
 import lint
 import lint_cache
 import select_tests
@@ -138,6 +139,20 @@ class Pages(Tree):
     def test_refuses_an_unusual_term_in_prose_only(self):
         text = "```sh\nls folder\n```\nCall `Answer()` for the dashboard package.\nThe Folder has it.\n"
         self.assertEqual(['a.md:5: instead of "Folder", write directory'], self.complaints("a.md", text))
+
+
+class ImportsOfTests(Tree):
+    def complaints(self, text):
+        self.write("tests/e2e/groups/test_a.py", text)
+        return check_test_imports.check_tree(self.root)
+
+    def test_passes_support_code_and_libraries(self):
+        self.assertEqual([], self.complaints("import pytest\nimport testcontainers\nfrom support.kcat import run\n"))
+
+    def test_refuses_every_form_of_importing_a_test_module(self):
+        for text in ("import test_b as b", "from test_b import c", "from groups import test_b", "from . import test_b",
+                     "from groups.test_b import c", "from conftest import c", "def f():\n    import b_test"):
+            self.assertEqual(1, len(self.complaints(text)), text)
 
 
 class Functions(unittest.TestCase):
@@ -283,15 +298,31 @@ class Commands(Tree):
 
 
 class Selection(Tree):
-    def test_a_change_selects_the_files_of_its_innermost_directory(self):
-        files = select_tests.end_to_end_files(["storage/compaction/key_map.cc", "tests/e2e/test_stop.py", "LICENSE"])
-        names = ["compaction", "kcat_round_trip", "readme", "stop"]
-        self.assertEqual([f"tests/e2e/test_{name}.py" for name in names], files)
+    def selected(self, *changed):
+        """The names of the selected files, except those that always run."""
+        files = set(select_tests.end_to_end_files(changed)) - set(select_tests.end_to_end_files([]))
+        return sorted(pathlib.Path(file).stem.removeprefix("test_") for file in files)
 
-    def test_the_table_names_exactly_the_files_that_exist(self):
-        present = [file.relative_to(select_tests.ROOT).as_posix()
-                   for file in (select_tests.ROOT / "tests" / "e2e").rglob("test_*.py")]
-        self.assertEqual(set(present), set(select_tests.end_to_end_files(list(select_tests.END_TO_END))))
+    def test_a_change_selects_the_files_of_its_innermost_directory(self):
+        self.assertEqual(["compaction"], self.selected("storage/compaction/key_map.cc", "LICENSE"))
+        self.assertIn("journal", self.selected("storage/log/log.cc"))
+
+    def test_a_change_to_the_tests_selects_the_files_that_use_it(self):
+        self.assertEqual(["stop"], self.selected("tests/e2e/startup/test_stop.py", "tests/e2e/startup/test_gone.py"))
+        self.assertIn("monitoring", self.selected("tests/e2e/monitoring/alerts_test.yml"))
+        self.assertIn("layouts", self.selected("tests/e2e/support/zookeeper.py"))
+        self.assertNotIn("stop", self.selected("tests/e2e/support/zookeeper.py"))
+
+    def test_every_key_of_the_table_matches_a_file(self):
+        self.assertEqual([], [key for key in select_tests.END_TO_END if not any(select_tests.ROOT.glob(f"{key}*"))])
+
+    def test_every_name_of_the_table_matches_a_file(self):
+        names = " ".join([select_tests.ALWAYS, *select_tests.END_TO_END.values()]).split()
+        self.assertEqual([], [name for name in names if not select_tests.files_named(name)])
+
+    def test_the_table_selects_every_file(self):
+        present = {file.relative_to(select_tests.ROOT).as_posix() for file in select_tests.E2E.rglob("test_*.py")}
+        self.assertEqual(present, set(select_tests.end_to_end_files(list(select_tests.END_TO_END))))
 
     def test_a_name_selects_unit_tests_by_program_file_or_test(self):
         self.write("vote_test.cc", "TEST_F(CoreTest, TheWitnessVotes) {}\nTEST(CoreTest,\n     Other) {}\n")

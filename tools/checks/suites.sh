@@ -24,6 +24,7 @@ static_checks() {
   python tools/checks/check_layering.py
   python tools/checks/check_functions.py
   python tools/checks/check_pages.py
+  python tools/checks/check_test_imports.py
 }
 
 lint() { "$VENV/bin/python" tools/checks/lint.py build/release "$@"; }

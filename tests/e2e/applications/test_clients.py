@@ -7,10 +7,12 @@ from kafka.admin import KafkaAdminClient, NewTopic
 
 from support import kafka_wire as wire
 from support.cluster import eventually
+from support.shards import also_with_two_shards
 
 WAIT = 30
 
 
+@also_with_two_shards
 def test_kafka_python_writes_and_reads(healthy):
     healthy.create_topic("by-kafka-python", 3)
     producer = kafka.KafkaProducer(bootstrap_servers=healthy.bootstrap(), acks="all",
@@ -36,6 +38,7 @@ def test_kafka_python_writes_and_reads(healthy):
     assert found == {place: b"%d" % i for i, place in enumerate(places)}
 
 
+@also_with_two_shards
 def test_librdkafka_writes_and_reads(healthy):
     healthy.create_topic("by-librdkafka", 3)
     places = {}
@@ -66,6 +69,7 @@ def test_librdkafka_writes_and_reads(healthy):
     assert found == places
 
 
+@also_with_two_shards
 def test_librdkafka_finds_offsets_by_time(healthy):
     healthy.create_topic("by-time", 1, configs={"retention.ms": "-1"})
     with healthy.connect_leader("by-time") as connection:
@@ -92,6 +96,7 @@ def is_known(cluster, topic):
     return False if answers == {wire.UNKNOWN_TOPIC_OR_PARTITION} else None
 
 
+@also_with_two_shards
 def test_kafka_python_creates_and_deletes_topics(healthy):
     admin = KafkaAdminClient(bootstrap_servers=healthy.bootstrap())
     admin.create_topics([NewTopic(name="made-by-kafka-python", num_partitions=2, replication_factor=3)])
@@ -105,6 +110,7 @@ def test_kafka_python_creates_and_deletes_topics(healthy):
     admin.close()
 
 
+@also_with_two_shards
 def test_librdkafka_creates_and_deletes_topics(healthy):
     admin = AdminClient({"bootstrap.servers": healthy.bootstrap()})
     new = ConfluentNewTopic("made-by-librdkafka", num_partitions=4, replication_factor=2,
@@ -117,6 +123,7 @@ def test_librdkafka_creates_and_deletes_topics(healthy):
     eventually(lambda: is_known(healthy, "made-by-librdkafka") is False)
 
 
+@also_with_two_shards
 def test_a_topic_made_again_under_its_name_is_empty(healthy):
     healthy.create_topic("again", 1)
     with healthy.connect_leader("again") as connection:

@@ -4,6 +4,7 @@ import collections
 import pytest
 
 from support import kafka_wire as wire, kcat
+from support.shards import also_with_two_shards
 
 LINES = 100_000
 PARTITIONS = 3
@@ -39,6 +40,7 @@ def check_round_trip(cluster, topic, *options):
     assert sorted(value for records in found.values() for _, value in records) == lines
 
 
+@also_with_two_shards
 def test_a_file_comes_back_line_by_line(healthy):
     check_round_trip(healthy, "plain")
 
@@ -67,6 +69,7 @@ def test_a_codec_passes_through_untouched(healthy, codec):
             assert all(batch.raw in data for batch in stored), "what is served is what is on disk"
 
 
+@also_with_two_shards
 def test_a_topic_is_made_by_its_first_use(healthy):
     kcat.produce(healthy.bootstrap(), "first-use", b"one\ntwo\n")
     values = kcat.consume(healthy.bootstrap(), "first-use", "%s\n")
@@ -74,6 +77,7 @@ def test_a_topic_is_made_by_its_first_use(healthy):
 
 
 @pytest.mark.parametrize("acks", ["0", "1", "all"])
+@also_with_two_shards
 def test_each_kind_of_acknowledgement_works(healthy, acks):
     topic = f"acks-{acks}"
     healthy.create_topic(topic, 1)

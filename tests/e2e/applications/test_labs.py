@@ -2,17 +2,13 @@
 terminals, Kafka's own commands beside them (clients/labs/)."""
 import re
 import signal
-import subprocess
-import sys
-import threading
 
 import pytest
 
 from support import client_programs, kafka_tools
 from support.cluster import eventually
-from support.paths import CLIENTS
+from support.labs import DEAD, EVENT, Terminal
 
-LABS = CLIENTS / "labs"
 WAIT = 90
 
 
@@ -38,43 +34,6 @@ def broker_settings():
     """As the labs' own brokers are configured."""
     return {"num.partitions": "3", "auto.create.topics.enable": "true",
             "group.initial.rebalance.delay.ms": "0"}
-
-
-class Terminal:
-    """A program of clients/labs/ in a window of its own."""
-
-    def __init__(self, cluster, program, *options):
-        self.lines = []
-        self.process = subprocess.Popen(
-            [sys.executable, "-u", str(LABS / program), "--bootstrap",
-             cluster.bootstrap().split(",")[0], *map(str, options)],
-            stdout=subprocess.PIPE, text=True)
-        self._reader = threading.Thread(target=self._take, daemon=True)
-        self._reader.start()
-
-    def _take(self):
-        for line in self.process.stdout:
-            self.lines.append(line.strip())
-
-    def found(self, pattern):
-        """The groups of the pattern in each line that has it."""
-        matches = [re.match(pattern, line) for line in list(self.lines)]
-        return [tuple(map(int, match.groups())) for match in matches if match]
-
-    def end(self, number=signal.SIGINT):
-        if self.process.poll() is None:
-            self.process.send_signal(number)
-        self.process.wait(30)
-        self._reader.join(30)
-
-    def ended(self):
-        assert self.process.wait(WAIT) == 0
-        self._reader.join(30)
-        return self
-
-
-EVENT = r"read partition=(\d+) offset=(\d+) event=(\d+)"
-DEAD = r"dlq partition=(\d+) offset=(\d+)"
 
 
 class Stream:

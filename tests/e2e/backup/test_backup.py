@@ -12,7 +12,7 @@ import pytest
 
 from support import copies, kafka_tools, kafka_wire as wire
 from support.cluster import Cluster, eventually
-from support.copies import garam
+from support.copies import delete_records, garam, manifest_of
 from support.namespaces import unshare
 
 POLICY_VIOLATION = 44
@@ -36,16 +36,6 @@ def source(tmp_path_factory, broker_settings):
 @pytest.fixture
 def directory(tmp_path):
     return tmp_path / "backup"
-
-
-def manifest_of(directory):
-    return json.loads((directory / "manifest.jsonl").read_text().splitlines()[1])
-
-
-def delete_records(cluster, topic, before):
-    client = confluent_kafka.admin.AdminClient({"bootstrap.servers": cluster.bootstrap()})
-    for future in client.delete_records([confluent_kafka.TopicPartition(topic, 0, before)]).values():
-        future.result(copies.SECONDS)
 
 
 def delete_topic(cluster, topic):

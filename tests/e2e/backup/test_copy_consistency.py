@@ -10,12 +10,11 @@ import time
 import confluent_kafka
 import pytest
 
-from backup.test_backup import manifest_of
-from majority_loss.test_read_only import await_replicated
-from storage.test_retention import admin_call
 from support import copies, kafka_wire as wire
+from support.admin_client import admin_call
 from support.cluster import Cluster, eventually
-from support.copies import SECONDS, garam
+from support.copies import SECONDS, begin, cut_over, garam, manifest_of, short_timeout
+from support.majority_loss import await_replicated
 
 SETTINGS = {**copies.SETTINGS, "log.retention.check.interval.ms": 100}
 DAY_MS = 86_400_000
@@ -53,26 +52,6 @@ def following(source, destination, *words):
         assert select.select([process.stdout], [], [], SECONDS)[0]
         assert "Following the source" in process.stdout.readline()
         yield process
-
-
-def cut_over(source, destination, *words, code=0):
-    return garam(destination, "migrate", "--from", source.bootstrap(), "--cut-over", "--quiet-period", 0, *words,
-                 code=code)
-
-
-def short_timeout(folder):
-    (folder / "short").write_text("default.api.timeout.ms=2000\nrequest.timeout.ms=2000\n")
-    return "--command-config", folder / "short"
-
-
-def begin(cluster, name, topic, **record):
-    """Returns a producer whose open transaction has one record."""
-    producer = copies.producer_of(cluster, transactional_id=name)
-    producer.init_transactions(SECONDS)
-    producer.begin_transaction()
-    producer.produce(topic, name, partition=0, **record)
-    copies.flush(producer)
-    return producer
 
 
 def test_a_read_only_source_changes_no_backup_and_completes_no_migration(make_cluster, destination, tmp_path):

@@ -6,13 +6,10 @@ import confluent_kafka
 import pytest
 from confluent_kafka import admin
 
-from backup.test_backup import manifest_of
-from backup.test_copy_consistency import begin, cut_over, short_timeout
-from majority_loss.test_read_only import await_replicated
-from replication import test_two_replicas as two_replicas
-from support import copies, garam_tools, kafka_wire as wire
+from support import copies, garam_tools, kafka_wire as wire, two_replicas
 from support.cluster import eventually
-from support.copies import SECONDS, SETTINGS, garam
+from support.copies import SECONDS, SETTINGS, begin, cut_over, garam, manifest_of, short_timeout
+from support.majority_loss import await_replicated
 
 OFFSETS = "__consumer_offsets"
 GROUPS = "cab"  # By their partition of OFFSETS.

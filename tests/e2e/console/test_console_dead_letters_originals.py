@@ -9,16 +9,14 @@ import time
 import pytest
 from confluent_kafka.admin import NewTopic
 
-from backup import test_backup
-from replication import test_two_replicas as two_replicas
-from share_groups import test_share_dead_letters as shares
-from storage.test_retention import admin_call
-from support import copies, garam_tools
+from support import copies, garam_tools, share_queue, two_replicas
+from support.admin_client import admin_call
 from support.cluster import eventually
 from support.console import web_console
 from support.console.letters_support import (HISTORY, create_pair, dlq, dlq_json, dlq_words, send, share_letter,
                                              spring_headers, states, stored, values)
 from support.console.records_support import TIME, WAIT_S, produce, transactional_producer
+from support.share_wire import REJECT
 
 
 def redrive(cluster, topic, *words, code=0):
@@ -100,7 +98,7 @@ def test_an_aborted_record_is_not_sent_after_a_restore(healthy, make_cluster, tm
     restored = make_cluster(1).start()
     copies.garam(restored, "restore", tmp_path / "backup")
     for topic in "saved-short", "saved-plain":
-        test_backup.delete_records(restored, topic, 2)
+        copies.delete_records(restored, topic, 2)
     for topic in "saved-short", "saved-long":
         assert "--allow-unchecked" in dlq(restored, "redrive", f"dlq.{topic}", "--all", code=1).stderr
     for topic in "saved-plain", "saved-keys":
@@ -193,10 +191,10 @@ def test_an_offset_of_a_new_topic_names_another_record(healthy, api):
 
 
 def test_an_old_record_in_a_new_topic_is_not_the_original(healthy, api):
-    queue = shares.Queue(healthy)
+    queue = share_queue.Queue(healthy)
     queue.create_letter_topic()
     queue.produce([(None, b"job")])
-    queue.deliver([(0, 0, shares.REJECT)])
+    queue.deliver([(0, 0, REJECT)])
     queue.await_letters(1)
     words = ("redrive", queue.letter_topic, "--all", "--trust", queue.topic)
     dlq(healthy, *words, "--dry-run")

@@ -6,12 +6,12 @@ import signal
 import pytest
 from playwright.sync_api import expect
 
-from applications.test_labs import DEAD, EVENT, WAIT, Terminal
 from support.cluster import eventually
 from support.console import browser, web_console
 from support.console.letters_support import (HISTORY, create_pair, fill, share_letter, spring_headers, stored,
                                              text_headers, values)
 from support.console.records_support import WAIT_S, produce, transactional_producer
+from support.labs import DEAD, EVENT, WAIT, Terminal
 
 HTML = "<img src=x onerror=alert(1)><script>alert(2)</script>"
 

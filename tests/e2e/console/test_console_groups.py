@@ -7,11 +7,11 @@ import confluent_kafka
 import pytest
 from playwright.sync_api import expect
 
-from applications.test_labs import Terminal
 from support.cluster import eventually
 from support.console import browser
 from support.console.group_setup import WAIT, ClassicMember, begin_transaction, commit, committed, produce
 from support.console.web_console import page_url, run_command
+from support.labs import Terminal
 from support.streams_member import StreamsMember, Subtopology
 
 HOUR_MS = 3_600_000

@@ -3,9 +3,9 @@ import json
 
 import confluent_kafka
 
-from garam_commands.test_garam import run
 from support import garam_tools
 from support.cluster import Cluster, eventually
+from support.garam_lines import run
 
 MIB = 1 << 20
 # An even count alone would not do: the first partitions are the empty ones. The others are equal, because

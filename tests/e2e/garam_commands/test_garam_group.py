@@ -4,10 +4,9 @@ import subprocess
 
 import pytest
 
-from garam_commands.test_garam import run
-from kafka_commands import test_commands
-from support import garam_tools
+from support import garam_tools, sample_data
 from support.cluster import eventually
+from support.garam_lines import run
 
 
 @pytest.fixture(scope="module")
@@ -21,7 +20,7 @@ def rows(cluster, words: str) -> list[dict]:
 
 
 def test_a_group_is_described_reset_and_deleted(three):
-    test_commands.idle_group(three)
+    sample_data.idle_group(three)
     assert rows(three, "list") == [{"group": "g", "type": "Classic", "state": "Empty"}]
     lags = rows(three, "lag")
     assert [(row["topic"], row["lag"]) for row in lags] == [("logs", 3), ("orders", 15)]
@@ -40,7 +39,7 @@ def test_a_group_is_described_reset_and_deleted(three):
 
 
 def test_an_active_group_shows_its_members_and_cannot_be_changed(three):
-    consumer = test_commands.active_group(three, {"enable.auto.commit": True,
+    consumer = sample_data.active_group(three, {"enable.auto.commit": True,
                                                   "auto.commit.interval.ms": 100,
                                                   "auto.offset.reset": "earliest"})
     (member,) = rows(three, "describe active")["members"]
@@ -58,7 +57,7 @@ def test_an_active_group_shows_its_members_and_cannot_be_changed(three):
 @pytest.mark.long
 def test_without_a_majority_or_reads_there_is_no_list_of_groups_and_no_controller(make_cluster, broker_settings):
     three = make_cluster(3, {**broker_settings, "garam.read.only.enable": "false"}).start()
-    test_commands.idle_group(three)
+    sample_data.idle_group(three)
     for node in (2, 3):
         three[node].kill()
     eventually(lambda: set(three.leaders("__consumer_offsets", node=1).values()) == {-1}, what="no leaders")

@@ -8,11 +8,11 @@ from collections.abc import Callable
 
 import pytest
 
-from kafka_commands.test_commands import difference, rows_of
 from support import garam_tools, kafka_tools
 from support.cluster import Cluster, eventually
 from support.kafka_wire import GROUP
 from support.streams_member import StreamsMember, Subtopology
+from support.transcript import difference, rows_of
 
 WAIT = 30
 INVALID_REQUEST, UNKNOWN_MEMBER_ID, GROUP_ID_NOT_FOUND, FENCED_MEMBER_EPOCH = 42, 25, 69, 110

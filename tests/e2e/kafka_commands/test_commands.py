@@ -13,72 +13,16 @@ Each line of a transcript is one of
 With GARAMD=kafka the same transcripts are held against Kafka's own broker.
 """
 import pathlib
-import re
-import typing
 
-import confluent_kafka
 import pytest
 
 from support import garam_tools, kafka_tools
-from support.cluster import eventually, lasting
-from support.transcript import pattern_of
+from support.cluster import lasting
+from support.sample_data import active_group, idle_group, records
+from support.transcript import difference, rows_of
 
 TRANSCRIPTS = pathlib.Path(__file__).parent / "commands"
-FIRST_TIME_MS = 1_700_000_000_000
 WAIT = 20
-
-
-class Row(typing.NamedTuple):
-    command: str
-    arguments: list
-    code: int
-    again: bool
-    lines: list
-    errors: list
-
-    def __str__(self):
-        return " ".join([self.command, *self.arguments])
-
-
-def rows_of(text, folder):
-    """The commands of a transcript, in order; its files are written as they will be read."""
-    rows, more = [], set()
-    for line in filter(None, map(str.strip, text.splitlines())):
-        sign, _, rest = line.partition(" ")
-        if sign in ("$", "~"):
-            words = rest.split()
-            code = int(words.pop()[1:-1]) if re.fullmatch(r"\[\d\]", words[-1]) else 0
-            arguments = [str(folder / word[1:]) if word[0] == "@" else word for word in words[1:]]
-            rows.append(Row(words[0], arguments, code, sign == "~", [], []))
-        elif sign == ">":
-            name, _, content = rest.partition(" ")
-            with open(folder / name, "a") as file:
-                file.write(content + "\n")
-        elif sign == "E:":
-            rows[-1].errors.append(rest)
-        elif line == "+":
-            more.add(len(rows) - 1)
-        else:
-            rows[-1].lines.append(line)
-    return [(row, number in more) for number, row in enumerate(rows)]
-
-
-def difference(row, more, ended):
-    """What of the answer is not as the transcript says; empty where all is."""
-    found = [line.strip() for line in ended.out.splitlines() if line.strip()]
-    wrong = [] if ended.code == row.code else [f"code {ended.code}"]
-    for line in row.lines:
-        match = next((each for each in found if re.fullmatch(pattern_of(line), each)), None)
-        if match is None:
-            wrong.append(f"missing: {line}")
-        else:
-            found.remove(match)
-    wrong += [f"not on standard error: {text}" for text in row.errors if text not in ended.err]
-    if not more:
-        wrong += [f"unexpected: {line}" for line in found]
-    if wrong and ended.err:
-        wrong.append("standard error: " + "\n".join(ended.err.splitlines()[:3]))
-    return wrong
 
 
 def differences(cluster, transcript, folder, tools):
@@ -94,41 +38,6 @@ def differences(cluster, transcript, folder, tools):
         if last:
             wrong[str(row)] = last
     return wrong
-
-
-def records(cluster):
-    """orders has ten records a partition, logs five; each a second after the one before it."""
-    cluster.create_topic("orders", 3)
-    cluster.create_topic("logs", 1)
-    producer = confluent_kafka.Producer({"bootstrap.servers": cluster.bootstrap(), "acks": "all"})
-    for topic, partitions, count in (("orders", 3, 10), ("logs", 1, 5)):
-        for number in range(count):
-            for partition in range(partitions):
-                producer.produce(topic, b"x", partition=partition,
-                                 timestamp=FIRST_TIME_MS + 1000 * number)
-    assert producer.flush(WAIT) == 0
-
-
-def idle_group(cluster):
-    """And the group g has read some of them."""
-    records(cluster)
-    consumer = confluent_kafka.Consumer({"bootstrap.servers": cluster.bootstrap(), "group.id": "g"})
-    consumer.commit(asynchronous=False, offsets=[
-        confluent_kafka.TopicPartition(topic, partition, offset)
-        for topic, partition, offset in
-        (("orders", 0, 4), ("orders", 1, 5), ("orders", 2, 6), ("logs", 0, 2))])
-    consumer.close()
-
-
-def active_group(cluster, settings=None):
-    """And the group active has a member with all partitions of orders, which has committed nothing."""
-    records(cluster)
-    consumer = confluent_kafka.Consumer({
-        "bootstrap.servers": cluster.bootstrap(), "group.id": "active", "client.id": "reader",
-        "enable.auto.commit": False, **(settings or {})})
-    consumer.subscribe(["orders"])
-    eventually(lambda: (consumer.poll(0.1), len(consumer.assignment()) == 3)[1], WAIT, "an assignment")
-    return consumer
 
 
 def active_consumer_group(cluster):

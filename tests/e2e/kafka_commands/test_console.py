@@ -11,11 +11,11 @@ import pytest
 
 from support import garam_tools, kafka_tools
 from support.cluster import PATIENCE, eventually
+from support.console_commands import SERIALIZATION, shape, start
 from support.paths import ROOT
 
 WAIT = 20
 FIRST_TIME_MS = 1_700_000_000_000
-SERIALIZATION = "org.apache.kafka.common.serialization"
 
 
 @pytest.fixture(scope="module")
@@ -43,12 +43,6 @@ def stored(cluster, topic, count, partitions=3):
     eventually(take, WAIT, f"{count} records of {topic}")
     consumer.close()
     return found
-
-
-def start(command, cluster, *arguments, **pipes):
-    return subprocess.Popen(
-        [garam_tools.program(), command, "--bootstrap-server", cluster.bootstrap(), *map(str, arguments)],
-        stdout=subprocess.PIPE, stderr=subprocess.PIPE, **pipes)
 
 
 def run(command, cluster, *arguments, data=b""):
@@ -450,11 +444,6 @@ def test_a_config_file_may_be_utf_16(healthy, tmp_path):
 
 
 # --- measuring ---------------------------------------------------------------------------------
-
-
-def shape(text):
-    """Replaces every number and date with #, because they differ between runs."""
-    return re.sub(r"[\d:-]*\d(\.\d+)?", "#", re.sub(r"\d{4}-\d\d-\d\d [\d:]+", "#", text)).splitlines()
 
 
 @pytest.mark.extended

@@ -4,10 +4,9 @@ import shutil
 
 import pytest
 
-from startup.test_layouts import await_line, health, with_controllers
-from startup.test_start import refusal
 from support import garam_tools, kcat
-from support.cluster import eventually
+from support.cluster import await_line, eventually, refusal
+from support.layouts import health, with_controllers
 from support.ports import HOST
 
 FIXED_ID = {"garam.cluster.id": "AAECAwQFBgcICQoLDA0ODw"}

@@ -1,5 +1,4 @@
 """Two of three brokers are down. The last one serves committed records and rejects writes."""
-import json
 import os
 import pathlib
 import re
@@ -13,65 +12,20 @@ import pytest
 
 from support import garam_tools, kafka_tools, kafka_wire as wire, kcat
 from support.cluster import PATIENCE, Cluster, eventually
+from support.majority_loss import (CAUSE, SETTINGS, VALUES, WAIT, address, await_read_only, await_replicated, fill,
+                                   garam, lose_majority)
 from support.namespaces import private_network
 from support.paths import ROOT, python_environment
-from support.ports import HOST
 from support.transactional_producer import NEW_EPOCHS, Producer
-from transactions.test_transactions import await_committed
+from support.transactions import await_committed
 
 NOT_ENOUGH_REPLICAS = 19
-CAUSE = "read-only: brokers 2 and 3 are down"
-SETTINGS = {"group.initial.rebalance.delay.ms": 0}
-VALUES = sorted(f"{partition}-{number}" for partition in range(3) for number in range(10))
 ISOLATIONS = ["read_uncommitted", "read_committed"]
-WAIT = 30
 
 
 @pytest.fixture(scope="module")
 def broker_settings():
     return SETTINGS
-
-
-def address(cluster, node=1):
-    return f"{HOST}:{cluster[node].port}"
-
-
-def garam(cluster, *words, text=""):
-    return garam_tools.run_words(words[0], [*words[1:], "--brokers", address(cluster)], text, 60 * PATIENCE)
-
-
-def fill(cluster):
-    """Writes VALUES to topic t, and creates __consumer_offsets."""
-    cluster.create_topic("t", 3, 3, {"min.insync.replicas": "2"})
-    for partition in range(3):
-        lines = "".join(f"{partition}-{number}\n" for number in range(10))
-        kcat.produce(cluster.bootstrap(), "t", lines.encode(), "-p", partition)
-    assert sorted(garam(cluster, "consume", "t", "--group", "before", "--end").out.split()) == VALUES
-
-
-def await_replicated(cluster):
-    assert garam(cluster, "health", "--wait", "30").code == 0
-    for topic in cluster.metadata().topics:
-        cluster.wait_whole(topic)
-
-
-def await_read_only(cluster, internal=True):
-    def all_are_read_only():
-        status = json.loads(garam(cluster, "topic", "list", *["--internal"] * internal, "--json").out or "[]")
-        return status and all(topic["read_only"] == topic["partitions"] for topic in status)
-
-    eventually(lambda: CAUSE in garam(cluster, "health").out, WAIT, "a read-only cluster", pause=0.2)
-    eventually(all_are_read_only, WAIT, pause=0.2)
-
-
-def lose_majority(cluster):
-    """Kills broker 3, and after the failover broker 2."""
-    await_replicated(cluster)
-    cluster[3].kill()
-    eventually(lambda: all(partition.leader in (1, 2) for topic in cluster.metadata(node=1).topics.values()
-                           for partition in topic.partitions), what="brokers 1 and 2 lead")
-    cluster[2].kill()
-    await_read_only(cluster)
 
 
 @pytest.fixture(scope="module")

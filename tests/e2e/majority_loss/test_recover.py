@@ -1,38 +1,24 @@
 """`garam cluster recover` and unclean elections, after most replicas are gone for good."""
-import json
 import shutil
 import subprocess
 
 import confluent_kafka
 import pytest
 
-from majority_loss.test_read_only import SETTINGS, VALUES, WAIT, address, await_replicated, fill, garam, lose_majority
-from manual.test_readme import play_page
-from startup.test_layouts import with_controllers
 from support import garam_tools, kafka_wire as wire, kcat, share_wire as share
 from support.cluster import eventually
+from support.layouts import with_controllers
+from support.majority_loss import (SETTINGS, VALUES, WAIT, address, await_replicated, dump, fill, garam, lose_majority,
+                                   recover, values_of)
+from support.manual import play_page
 from support.transactional_producer import NEW_EPOCHS, OLD, Producer
+from support.transactions import await_committed
 from support.writer import Writers
-from transactions.test_transactions import await_committed
 
 
 @pytest.fixture(scope="module")
 def broker_settings():
     return SETTINGS
-
-
-def recover(cluster, *words, code=0):
-    ended = garam(cluster, "cluster", "recover", "--json", *words)
-    assert ended.code == code, ended
-    return json.loads(ended.out)
-
-
-def values_of(cluster, topic):
-    return sorted(kcat.consume(address(cluster), topic, "%s\n"))
-
-
-def dump(segment):
-    return garam_tools.run_words("kafka-dump-log", ["--files", str(segment), "--print-data-log"]).out
 
 
 def await_three_replicas(cluster):

@@ -2,14 +2,13 @@
 import confluent_kafka
 import pytest
 
-from majority_loss.test_read_only import WAIT, address, await_replicated, garam
-from majority_loss.test_recover import dump, recover, values_of
-from startup.test_layouts import await_line, health, with_controllers
 from support import garam_tools, kafka_tools, kafka_wire as wire, kcat
-from support.cluster import eventually
+from support.cluster import await_line, eventually
+from support.layouts import health, with_controllers
+from support.majority_loss import WAIT, address, await_replicated, dump, garam, recover, values_of
 from support.schema_wire import call
 from support.transactional_producer import NEW_EPOCHS, OLD, Producer
-from transactions.test_transactions import await_committed
+from support.transactions import await_committed
 
 SMALL = {"offsets.topic.num.partitions": 1, "transaction.state.log.num.partitions": 1}
 # By default, the controller adds replicas to an internal topic until it has three.

@@ -4,7 +4,7 @@ import sys
 
 import pytest
 
-from manual.test_readme import source_shell, tour
+from support.manual import source_shell, tour
 from support.paths import ROOT
 from support.shell import commands_of
 

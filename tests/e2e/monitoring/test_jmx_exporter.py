@@ -6,10 +6,10 @@ import socket
 import confluent_kafka
 import pytest
 
-from monitoring.test_metrics import series
-from security.test_http_security import basic
 from support import secure
 from support.cluster import HOST, PATIENCE, eventually, free_ports
+from support.prometheus import series
+from support.secure_http import basic
 
 pytestmark = pytest.mark.garam_only
 

@@ -9,6 +9,7 @@ import pytest
 from support import cluster as clusters, kafka_tools, kafka_wire as wire, share_wire as share
 from support.cluster import Cluster, eventually, free_ports
 from support.paths import ROOT
+from support.prometheus import series
 
 TOPIC = "watched"
 RECORDS = 7
@@ -19,12 +20,6 @@ def scrape(cluster, node, path="/metrics"):
     status, text = cluster.admin(node, path)
     assert status == 200
     return text
-
-
-def series(page):
-    """{name with labels: value}"""
-    lines = [line for line in page.splitlines() if line and not line.startswith("#")]
-    return {name: float(value) for name, value in (line.rsplit(" ", 1) for line in lines)}
 
 
 @pytest.fixture(scope="module")

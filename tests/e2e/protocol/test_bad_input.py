@@ -6,6 +6,7 @@ import struct
 import pytest
 
 from support import kafka_wire as wire
+from support.shards import also_with_two_shards
 
 
 @pytest.fixture
@@ -165,6 +166,7 @@ def test_topics_that_cannot_be_are_refused_with_a_reason(healthy, topic):
         assert connection.create_topic("odd", 1, 1, {"flush.messages": "many"})[0] == 40
 
 
+@also_with_two_shards
 def test_pipelined_requests_are_answered_in_order(healthy, topic):
     with healthy.connect_leader(topic) as connection:
         start = connection.list_offset(topic, 0, -1)[1]
@@ -174,6 +176,7 @@ def test_pipelined_requests_are_answered_in_order(healthy, topic):
     assert [answer.base_offset for answer in answers] == list(range(start, start + 200))
 
 
+@also_with_two_shards
 def test_a_fetch_waits_for_a_record_and_no_longer(healthy, topic):
     with healthy.connect_leader(topic) as reader, healthy.connect_leader(topic) as writer:
         end = reader.list_offset(topic, 0, -1)[1]

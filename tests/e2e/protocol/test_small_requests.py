@@ -18,8 +18,8 @@ import urllib.request
 
 import pytest
 
-from protocol.test_compression import compressed_batch, record_of_zeros
 from support import cluster, kafka_wire as wire
+from support.compressed import compressed_batch, record_of_zeros
 
 MIB = 1 << 20
 SECONDS_MAX = 1.0

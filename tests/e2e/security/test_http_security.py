@@ -1,7 +1,5 @@
 """The HTTP listener with TLS, passwords, tokens, certificates and ACLs."""
-import base64
 import contextlib
-import http.client
 import os
 import socket
 import subprocess
@@ -11,6 +9,7 @@ import pytest
 from support import garam_tools, prometheus, secure
 from support.cluster import HOST, PATIENCE, eventually, free_ports
 from support.paths import ROOT
+from support.secure_http import basic, call, port_of
 
 DEPLOY = ROOT / "deploy"
 READS = ["/metrics", "/metrics/cluster", "/admin/brokers/1"]
@@ -26,24 +25,6 @@ def start(make_cluster, protocol, http_protocol=None, **options):
         cluster[1].settings["listener.security.protocol.map"] += f",GARAM_HTTP:{http_protocol}"
     cluster.start().create_topic("confidential", 1, 1)
     return security
-
-
-def port_of(security):
-    return int(security.cluster[1].settings["garam.http.listener"].rsplit(":", 1)[1])
-
-
-def basic(user, password=None):
-    return "Basic " + base64.b64encode(f"{user}:{password or secure.password_of(user)}".encode()).decode()
-
-
-def call(security, path, authorization=None, method="GET", tls=True, certificate=None):
-    """Returns the status and the body."""
-    options = {"context": security.tls_context(certificate)} if tls else {}
-    kind = http.client.HTTPSConnection if tls else http.client.HTTPConnection
-    with contextlib.closing(kind(HOST, port_of(security), timeout=10 * PATIENCE, **options)) as connection:
-        connection.request(method, path, headers={"Authorization": authorization} if authorization else {})
-        response = connection.getresponse()
-        return response.status, response.read().decode()
 
 
 def await_log(security, text):

@@ -8,12 +8,12 @@ import ssl
 
 import pytest
 
-from security.test_peer_security import GRPC_PREFACE, response_to
-from startup.test_layouts import await_line, with_controllers, with_zookeeper
 from support import kafka_wire as wire, secure
-from support.cluster import PATIENCE, eventually
+from support.cluster import PATIENCE, await_line, eventually
+from support.layouts import with_controllers, with_zookeeper
+from support.peers import GRPC_PREFACE, response_to
 from support.ports import HOST, free_ports
-from upgrade.test_upgrade import broker_of
+from support.releases import broker_of
 
 AUTHENTICATING = ("mTLS", "SASL_PLAINTEXT", "SASL_SSL")
 PROTOCOLS = ("PLAINTEXT", "SSL", *AUTHENTICATING)

@@ -1,37 +1,19 @@
 """The connections between brokers are authenticated and encrypted, and stay available while they change."""
 import contextlib
-import socket
 import time
 
 import pytest
 
-from startup.test_layouts import await_line, with_controllers
 from support import ledger, secure
-from support.cluster import PATIENCE, eventually
-from support.ports import HOST, free_ports
+from support.cluster import PATIENCE, await_line, eventually
+from support.layouts import with_controllers
+from support.peers import GRPC_PREFACE, control_port, response_to, use_tls_controller_listener
+from support.ports import free_ports
 from support.writer import Writers
 
 TOPIC = "orders"
 PARTITIONS = 6
-GRPC_PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
 WARNING = "connections between nodes"
-
-
-def control_port(cluster, node):
-    return cluster.ports[len(cluster.brokers) + node - 1]
-
-
-def use_tls_controller_listener(cluster, authority):
-    """Clients stay on PLAINTEXT. Each broker has a certificate with a subject of its own."""
-    for node, broker in cluster.brokers.items():
-        broker.settings |= {
-            "listeners": f"PLAINTEXT://{HOST}:{broker.port},CONTROLLER://{HOST}:{control_port(cluster, node)}",
-            "controller.listener.names": "CONTROLLER",
-            "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:SSL",
-            "ssl.keystore.location": authority.issue(f"broker-{node}").pem,
-            "ssl.truststore.location": authority.certificate,
-            "garam.peer.principals": ";".join(f"User:CN=broker-{each}" for each in cluster.brokers),
-        }
 
 
 @contextlib.contextmanager
@@ -61,15 +43,6 @@ def restart_one_by_one(cluster, settings):
         assert broker.terminate() == 0
         broker.settings |= settings
         start_again(cluster, broker)
-
-
-def response_to(port, first_bytes):
-    with socket.create_connection((HOST, port), timeout=10 * PATIENCE) as connection:
-        connection.sendall(first_bytes)
-        try:
-            return connection.recv(100)
-        except ConnectionResetError:
-            return b""
 
 
 @pytest.mark.parametrize("protocol, cause", [

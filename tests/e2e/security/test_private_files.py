@@ -6,8 +6,8 @@ import tempfile
 
 import pytest
 
-from startup.test_layouts import await_line
 from support import garam_tools, secure
+from support.cluster import await_line
 from support.copies import garam
 
 pytestmark = pytest.mark.garam_only

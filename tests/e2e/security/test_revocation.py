@@ -1,11 +1,10 @@
 """Certificate revocation lists on client listeners, on the HTTP listener and between nodes."""
 import pytest
 
-from security.test_http_security import call
-from security.test_peer_security import use_tls_controller_listener
-from startup.test_layouts import await_line
 from support import kafka_wire as wire, secure
-from support.cluster import HOST, PATIENCE, eventually, free_ports
+from support.cluster import HOST, PATIENCE, await_line, eventually, free_ports
+from support.peers import use_tls_controller_listener
+from support.secure_http import call
 
 pytestmark = pytest.mark.garam_only
 KEY = "garam.ssl.crl.location"

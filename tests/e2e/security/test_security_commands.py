@@ -10,9 +10,9 @@ import confluent_kafka
 import kafka
 import pytest
 
-from kafka_commands.test_command_parity import run_both
 from support import garam_tools, kafka_tools, secure, share_wire
 from support.cluster import PATIENCE, Cluster, eventually
+from support.parity import run_both
 
 WAIT = 30
 

@@ -9,9 +9,9 @@ from collections.abc import Iterator
 
 import pytest
 
-from storage.test_compaction import TOPIC as COMPACTED, Writer
 from support import kafka_wire as wire, share_wire as share
 from support.cluster import Cluster, eventually, lasting
+from support.compaction import TOPIC as COMPACTED, Writer
 from support.kafka_broker import IS_KAFKA
 from support.schema_wire import Codec, call, schema_of
 from support.share_wire import (ACCEPT, CLOSE, GAP, INVALID_RECORD_STATE, NONE, NOT_LEADER_OR_FOLLOWER, RECORD_LIMIT,

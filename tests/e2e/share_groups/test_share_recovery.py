@@ -4,14 +4,12 @@ import time
 
 import pytest
 
-from majority_loss.test_read_only import garam
-from majority_loss.test_recover import recover
-from replication import test_two_replicas as two_replicas
-from support import share_wire as share
+from support import share_wire as share, two_replicas
 from support.cluster import eventually
+from support.majority_loss import garam, recover
+from support.releases import broker_of, enable_share_groups
 from support.schema_wire import call
 from support.share_wire import ACCEPT, NONE, RELEASE, WAIT
-from upgrade.test_upgrade import broker_of, enable_share_groups
 
 pytestmark = pytest.mark.garam_only
 SETTINGS = share.FAST_SETTINGS | {"group.share.record.lock.duration.ms": 60000}

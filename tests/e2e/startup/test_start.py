@@ -3,18 +3,7 @@ import shutil
 
 import pytest
 
-from support.cluster import PATIENCE
-
-
-def refusal(broker, **overrides):
-    """Starts it; returns the line that it ends with."""
-    before = len(broker.log_text())
-    broker.start(**overrides)
-    code = broker.process.wait(20 * PATIENCE)
-    said = broker.log_text()[before:].strip().splitlines()
-    assert code not in (0, None) and code > 0, f"exit code {code}: {said}"
-    assert said, "it says something"
-    return said[-1]
+from support.cluster import refusal
 
 
 def test_a_port_in_use_is_named(make_cluster):

@@ -12,71 +12,14 @@ import pytest
 
 from support import kafka_wire as wire
 from support.cluster import eventually
+from support.compaction import SEGMENT, TOPIC, Writer
 
 INVALID_RECORD = 87
-SEGMENT = 1 << 20
-# Tombstones go after a second, and whatever is dirty is cleaned at once.
-TOPIC = {"cleanup.policy": "compact", "segment.bytes": str(SEGMENT),
-         "min.cleanable.dirty.ratio": "0.01", "delete.retention.ms": "1000"}
 
 
 @pytest.fixture(scope="module")
 def broker_settings():
     return {"log.cleaner.backoff.ms": 50}
-
-
-class Writer:
-    """Updates of numbered keys, and what they come to."""
-
-    def __init__(self, cluster, topic, keys, value_bytes=100):
-        self.cluster = cluster
-        self.topic = topic
-        self.keys = keys
-        self.filler = b"." * value_bytes
-        self.values = {}
-        self.written = 0
-        self.random = random.Random(7)
-
-    def update(self, count, deletes=0.05):
-        """`count` updates of random keys, acknowledged by all."""
-        producer = confluent_kafka.Producer({
-            "bootstrap.servers": self.cluster.bootstrap(), "acks": "all", "linger.ms": 5,
-            "enable.idempotence": True, "message.timeout.ms": 120_000})
-        failed = []
-
-        def on_delivery(error, _):
-            if error is not None:
-                failed.append(error)
-
-        for _ in range(count):
-            key = b"key-%d" % self.random.randrange(self.keys)
-            self.written += 1
-            value = b"%d " % self.written + self.filler
-            if self.random.random() < deletes:
-                value = None
-                self.values.pop(key, None)
-            else:
-                self.values[key] = value
-            while True:
-                try:
-                    producer.produce(self.topic, key=key, value=value, partition=0,
-                                     on_delivery=on_delivery)
-                    break
-                except BufferError:
-                    producer.poll(0.1)
-            producer.poll(0)
-        assert producer.flush(120) == 0
-        assert not failed, failed[:3]
-
-    def end_segment(self):
-        """What was written so far is in segments that have ended, everywhere."""
-        producer = confluent_kafka.Producer({
-            "bootstrap.servers": self.cluster.bootstrap(), "acks": "all",
-            "batch.num.messages": 1, "message.timeout.ms": 120_000})
-        for _ in range(3):
-            # One by one: what comes at once may go into one segment, however large.
-            producer.produce(self.topic, key=b"the end", value=b"." * 600_000, partition=0)
-            assert producer.flush(60) == 0
 
 
 def records_on_disk(broker, topic):

@@ -4,10 +4,9 @@ import time
 import confluent_kafka
 import pytest
 from confluent_kafka import KafkaError, TopicPartition
-from confluent_kafka.admin import (AdminClient, AlterConfigOpType, ConfigEntry, ConfigResource,
-                                   ResourceType)
 
 from support import kafka_wire as wire
+from support.admin_client import admin_call, alter
 from support.cluster import eventually
 
 SEGMENT = 1 << 20
@@ -23,24 +22,6 @@ def broker_settings():
 
 def now_ms():
     return int(time.time() * 1000)
-
-
-def admin_call(cluster, method, *arguments):
-    """The one answer of a call of librdkafka's administration."""
-    admin = AdminClient({"bootstrap.servers": cluster.bootstrap()})
-    (future,) = getattr(admin, method)(*arguments).values()
-    try:
-        return future.result(20)
-    finally:
-        admin.poll(0)
-
-
-def alter(cluster, topic, **configs):
-    entries = [ConfigEntry(key.replace("_", "."), str(value),
-                           incremental_operation=AlterConfigOpType.SET)
-               for key, value in configs.items()]
-    admin_call(cluster, "incremental_alter_configs",
-               [ConfigResource(ResourceType.TOPIC, topic, incremental_configs=entries)])
 
 
 def write(cluster, topic, count, size=len(VALUE)):

@@ -310,3 +310,18 @@ class Cluster:
             broker.signal(signal.SIGKILL)
         for broker in self.brokers.values():
             broker.process.wait(30)
+
+
+def await_line(broker, text):
+    eventually(lambda: text in broker.log_text(), 40, f"broker {broker.node} logs {text!r}")
+
+
+def refusal(broker, **overrides):
+    """Starts a broker that must fail, and returns its last line."""
+    before = len(broker.log_text())
+    broker.start(**overrides)
+    code = broker.process.wait(20 * PATIENCE)
+    said = broker.log_text()[before:].strip().splitlines()
+    assert code not in (0, None) and code > 0, f"exit code {code}: {said}"
+    assert said, "it says something"
+    return said[-1]

@@ -1,4 +1,5 @@
 """Writes topics and compares their copies, for the tests of garam backup, restore and migrate."""
+import json
 import os
 import pathlib
 import re
@@ -8,9 +9,9 @@ import time
 import confluent_kafka
 from confluent_kafka import admin
 
-from manual.test_readme import tour
 from support import garam_tools
 from support.cluster import PATIENCE, eventually
+from support.manual import tour
 from support.shell import Shell, commands_of
 
 SECONDS = 30 * PATIENCE
@@ -162,3 +163,33 @@ def play_page(page, directory, brokers, replacements):
     finally:
         shell.close()
         print((wrapper.parent / "errors").read_text())
+
+
+def manifest_of(directory):
+    return json.loads((directory / "manifest.jsonl").read_text().splitlines()[1])
+
+
+def delete_records(cluster, topic, before):
+    client = admin.AdminClient({"bootstrap.servers": cluster.bootstrap()})
+    for future in client.delete_records([confluent_kafka.TopicPartition(topic, 0, before)]).values():
+        future.result(SECONDS)
+
+
+def cut_over(source, destination, *words, code=0):
+    return garam(destination, "migrate", "--from", source.bootstrap(), "--cut-over", "--quiet-period", 0, *words,
+                 code=code)
+
+
+def short_timeout(folder):
+    (folder / "short").write_text("default.api.timeout.ms=2000\nrequest.timeout.ms=2000\n")
+    return "--command-config", folder / "short"
+
+
+def begin(cluster, name, topic, **record):
+    """Returns a producer whose open transaction has one record."""
+    producer = producer_of(cluster, transactional_id=name)
+    producer.init_transactions(SECONDS)
+    producer.begin_transaction()
+    producer.produce(topic, name, partition=0, **record)
+    flush(producer)
+    return producer

@@ -89,3 +89,9 @@ class Prometheus:
         passed = int((time.monotonic() - moment) * 1000)
         found = self.query(f'count_over_time(ALERTS{{alertstate="firing"}}[{passed}ms])')
         return {labels["alertname"] for labels, _ in found}
+
+
+def series(page):
+    """{name with labels: value}"""
+    lines = [line for line in page.splitlines() if line and not line.startswith("#")]
+    return {name: float(value) for name, value in (line.rsplit(" ", 1) for line in lines)}

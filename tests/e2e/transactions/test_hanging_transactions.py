@@ -8,7 +8,7 @@ import pytest
 from support import garam_tools, kafka_tools, kafka_wire as wire
 from support.cluster import Cluster, eventually
 from support.transactional_producer import NEW_EPOCHS, WAIT, Producer
-from transactions.test_transactions import await_committed, read_all, write_non_transactional
+from support.transactions import await_committed, read_all, write_non_transactional
 
 TOPIC, STATE = "held", "__transaction_state"
 

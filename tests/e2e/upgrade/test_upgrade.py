@@ -4,7 +4,6 @@ GARAMD_<commit> names the broker of a release for the tests that run it; `./dev 
 """
 import json
 import lzma
-import os
 import tarfile
 import time
 
@@ -13,22 +12,17 @@ import pytest
 from confluent_kafka import ConsumerGroupTopicPartitions, TopicPartition
 from confluent_kafka.admin import ConfigResource, ConfigSource
 
-from replication.test_failover import Scene, terminate
-from replication.test_two_replicas import create, produce, stored
-from storage.test_retention import admin_call
 from support import garam_tools, group_members, kafka_wire as wire, share_wire
+from support.admin_client import admin_call
 from support.cluster import PATIENCE, eventually, lasting
 from support.copies import garam
-from support.paths import ROOT
-from support.schema_wire import call
+from support.failover import Scene, terminate
+from support.releases import (FIRST_RELEASE, RELEASES, RELEASES_0_1, RELEASES_SINCE_0_2, STORED, broker_of,
+                              enable_share_groups)
 from support.secure import AUTHORIZER
-from transactions.test_transactions import await_committed, read_all, transactional, write
+from support.transactions import await_committed, read_all, transactional, write
+from support.two_replicas import create, produce, stored
 
-STORED = ROOT / "tests" / "stored"
-RELEASES = sorted(path.name for path in STORED.iterdir())
-FIRST_RELEASE = "729dd57"  # It has no witnesses and no transactions.
-RELEASES_0_1 = [FIRST_RELEASE, "fe85069"]  # They have no ACLs, share groups, append journal or backups.
-RELEASES_SINCE_0_2 = [release for release in RELEASES if release not in RELEASES_0_1]
 WAIT = 30 * PATIENCE  # Seconds.
 PARTITIONS = 3
 GROUP = "readers"
@@ -189,14 +183,6 @@ def check_share_group_continues(cluster):
         await_committed(cluster, "dlq.jobs", [*letters, b"job %d" % start])
 
 
-def enable_share_groups(broker):
-    """Returns the error code and message of kafka-features upgrade --feature share.version=2."""
-    with broker.connect() as connection:
-        response = call(connection, "UpdateFeatures", 2, timeout_ms=int(WAIT * 1000), feature_updates=[
-            {"feature": "share.version", "max_version_level": 2, "upgrade_type": 1}])
-    return response["error_code"], response["error_message"]
-
-
 def check_share_groups(cluster, topic):
     """Share groups are disabled until the feature is upgraded, and then consume the release's records."""
     with share_wire.ShareConsumer(cluster, "workers", [topic]) as consumer:
@@ -325,13 +311,6 @@ class Upgrade:
                 "Current ACLs for resource `ResourcePattern(resourceType=TOPIC, name=private, patternType=LITERAL)`:"]})
         for topic in self.topics:
             assert share_wire.offsets(self.cluster, topic)[topic, 0][0] == 5
-
-
-def broker_of(release):
-    program = os.environ.get(f"GARAMD_{release}")
-    if not program:
-        pytest.skip(f"GARAMD_{release} does not name the broker of that release")
-    return program
 
 
 @pytest.mark.long
