@@ -15,23 +15,24 @@ import re
 import select
 import shlex
 import signal
-import socket
 import subprocess
 import sys
 import threading
 import time
 
-import cluster_probe
-import local_security
+ROOT = pathlib.Path(__file__).resolve().parent.parent
+sys.path.insert(1, str(ROOT))
 
-HOST = "127.0.0.1"
+import local_security
+from tools.cluster import properties, readiness, wire
+from tools.cluster.broker import STOP_SECONDS, BrokerProcess, address_settings, voter_list
+from tools.cluster.ports import HOST, is_free, why_taken
+
 CONTROL_PORTS_FROM = 10000  # A broker's control port lies this far above its client port.
 HTTP_PORTS_FROM = 552
 BROKERS_MAX = 7
 READY_SECONDS = 30
-STOP_SECONDS = 30
 COLOURS = (36, 33, 32, 35, 34, 31, 37)
-ROOT = pathlib.Path(__file__).resolve().parent.parent
 
 
 class ClusterError(Exception):
@@ -42,16 +43,12 @@ def say(text):
     print(text, flush=True)
 
 
-class Broker:
-    """One broker's files and process. Knows nothing of the others."""
+class Broker(BrokerProcess):
+    """A broker with a pid file, through which later commands find it. Knows nothing of the others."""
 
     def __init__(self, data, number):
-        self.number = number
-        self.folder = data / f"broker-{number}"
-        self.config = data / f"broker-{number}.properties"
-        self.log = data / f"broker-{number}.log"
+        super().__init__(data, number)
         self.pid_file = data / f"broker-{number}.pid"
-        self.process = None
 
     def running(self):
         """A pidfd of the running broker, or None. A pid that went to a stranger is not ours."""
@@ -70,48 +67,41 @@ class Broker:
         os.close(handle)
         return None
 
-    def is_running(self):
+    def has_live_pid(self):
         handle = self.running()
         if handle is not None:
             os.close(handle)
         return handle is not None
 
-    def start(self, garamd, output):
-        """Starts the process, its output to a file or a pipe, and writes the pid file."""
-        command = [garamd, "--config", str(self.config)]
+    def start(self, garamd, output=None):
+        """Starts the process, its output to the log or a pipe, and writes the pid file."""
         try:
-            # A session of its own: Ctrl-C reaches the one who watches, who then stops all.
-            self.process = subprocess.Popen(
-                command, stdin=subprocess.DEVNULL, stdout=output, stderr=subprocess.STDOUT,
-                start_new_session=True)
+            self.launch([garamd, "--config", str(self.config)], output)
         except OSError as error:
             raise ClusterError(f"cannot start {garamd}: {error.strerror}") from error
         self.pid_file.write_text(f"{self.process.pid}\n")
 
-    def start_detached(self, garamd):
-        with open(self.log, "ab") as log:
-            self.start(garamd, log)
-
-    def properties(self):
-        lines = self.config.read_text().splitlines()
-        return dict(line.split("=", 1) for line in lines if "=" in line and line[0] != "#")
+    def settings(self):
+        return properties.read(self.config)
 
     def client_port(self):
-        return int(self.properties()["listeners"].rsplit(":", 1)[1])
+        return int(self.settings()["listeners"].rsplit(":", 1)[1])
 
     def is_secured(self) -> bool:
-        return bool(self.properties()["listeners"].startswith(local_security.PROTOCOL))
+        return bool(self.settings()["listeners"].startswith(local_security.PROTOCOL))
 
     def http(self):
         """Where it tells its metrics; "" if that was switched off."""
-        return self.properties().get("garam.http.listener", "")
+        return self.settings().get("garam.http.listener", "")
 
-    def last_lines(self, count=5):
+    def metadata(self):
         try:
-            lines = self.log.read_text(errors="replace").splitlines()[-count:]
-        except OSError:
-            lines = []
-        return "".join(f"\n  {line}" for line in lines)
+            with wire.Connection(self.client_port(), timeout=1) as connection:
+                if self.is_secured():
+                    local_security.log_in(connection, self.data.parent)
+                return connection.metadata()
+        except wire.MalformedResponse as error:  # Another program has the port.
+            raise wire.ConnectionLost(str(error)) from error
 
 
 # --- what a folder holds ------------------------------------------------------------------------
@@ -146,17 +136,6 @@ def check_shape(count, port):
                            f"ports for traffic between brokers start at port+{CONTROL_PORTS_FROM}")
 
 
-def why_taken(port):
-    """The system's reason for which nobody can listen there; None when somebody can."""
-    with socket.socket() as probe:
-        probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-        try:
-            probe.bind((HOST, port))
-        except OSError as error:
-            return error.strerror
-    return None
-
-
 def check_port(port, what):
     reason = why_taken(port)
     if reason:
@@ -165,7 +144,7 @@ def check_port(port, what):
 
 def http_ports(count, port):
     """So many free ports. Clients' ones are never among them, nor does a stranger's stop the cluster."""
-    free = (at for at in range(port + HTTP_PORTS_FROM, 65536) if not why_taken(at))
+    free = (at for at in range(port + HTTP_PORTS_FROM, 65536) if is_free(at))
     return list(itertools.islice(free, count))
 
 
@@ -176,7 +155,7 @@ def check_ports(count, port):
 
 
 def write_configurations(data, count, port, protocol, settings):
-    voters = ",".join(f"{i + 1}@{HOST}:{port + CONTROL_PORTS_FROM + i}" for i in range(count))
+    voters = voter_list({i + 1: port + CONTROL_PORTS_FROM + i for i in range(count)})
     brokers = []
     free_ports = http_ports(count, port)
     scheme = "https" if protocol == local_security.PROTOCOL else "http"
@@ -189,20 +168,17 @@ def write_configurations(data, count, port, protocol, settings):
         broker = Broker(data, i + 1)
         lines = {
             "node.id": str(i + 1),
-            "listeners": f"{protocol}://{HOST}:{port + i}",
-            "advertised.listeners": f"{protocol}://{HOST}:{port + i}",
-            "controller.quorum.voters": voters,
-            "log.dirs": str(broker.folder),
+            **address_settings(protocol, port + i, voters),
+            "log.dirs": str(broker.data),
             "garam.http.listener": f"{HOST}:{http_port}",
             **console,
         }
         lines.update(settings)
-        broker.folder.mkdir(0o750, exist_ok=True)
-        text = "".join(f"{key}={value}\n" for key, value in lines.items())
+        broker.data.mkdir(0o750, exist_ok=True)
         if protocol == local_security.PROTOCOL:  # The file has passwords.
             broker.config.touch(0o600)
             broker.config.chmod(0o600)
-        broker.config.write_text("# Written by ./dev cluster at each start.\n" + text)
+        broker.config.write_text("# Written by ./dev cluster at each start.\n" + properties.text_of(lines))
         brokers.append(broker)
     return brokers
 
@@ -220,39 +196,15 @@ def settings_of(words):
 # --- starting and stopping ----------------------------------------------------------------------
 
 
-def not_ready(brokers, wanted):
-    """Why the brokers do not yet serve a cluster with the wanted ids; "" when they do."""
-    views = set()
-    for broker in brokers:
-        login = local_security.admin_login(broker.folder.parent) if broker.is_secured() else None
-        try:
-            known, controller = cluster_probe.brokers(HOST, broker.client_port(), login=login)
-        except cluster_probe.ProbeError as error:
-            return f"broker {broker.number} does not respond: {error}"
-        missing = wanted - {node for node, _, _ in known}
-        if missing:
-            return f"broker {broker.number} does not know broker {min(missing)} yet"
-        views.add((controller, frozenset(known)))
-    # Each knows its own address. While there is no controller, each names itself.
-    return "" if len(views) == 1 else "the brokers do not agree on the controller and addresses yet"
+def wait_ready(brokers):
+    """Returns when each of the brokers shows all of them, with the same controller and addresses."""
+    by_node = {broker.node: broker for broker in brokers}
 
+    def why_not_ready():
+        return readiness.why_no_cluster(by_node, lambda node: by_node[node].metadata(),
+                                        lambda shown: (shown.controller, frozenset(shown.brokers.items())))
 
-def wait_ready(brokers, wanted):
-    """Returns when each of the brokers shows all the wanted ids; ClusterError if one ends first."""
-    deadline = time.monotonic() + READY_SECONDS
-    while True:
-        for broker in brokers:
-            code = broker.process.poll()
-            if code is not None:
-                raise ClusterError(f"broker {broker.number} exited with code {code}; the last lines of "
-                                   f"{broker.log}:{broker.last_lines()}")
-        reason = not_ready(brokers, wanted)
-        if not reason:
-            return
-        if time.monotonic() > deadline:
-            raise ClusterError(f"not ready after {READY_SECONDS} s: {reason}; see "
-                               f"{brokers[0].log}:{brokers[0].last_lines()}")
-        time.sleep(0.01)
+    readiness.wait_ready(brokers, why_not_ready, READY_SECONDS, log_lines=5)
 
 
 def stop(brokers, patience=STOP_SECONDS):
@@ -270,13 +222,13 @@ def stop(brokers, patience=STOP_SECONDS):
         if not ended:
             for handle, broker in handles.items():
                 signal.pidfd_send_signal(handle, signal.SIGKILL)
-                killed.append(broker.number)
+                killed.append(broker.node)
             deadline = time.monotonic() + patience
         for handle in ended:
             broker = handles.pop(handle)
             os.close(handle)
             broker.pid_file.unlink(missing_ok=True)
-            stopped.append(broker.number)
+            stopped.append(broker.node)
     return sorted(stopped), sorted(killed)
 
 
@@ -290,13 +242,12 @@ def say_metrics(brokers):
     if pages:
         say(f"metrics: {' '.join(pages)}; cluster-wide: {pages[0]}/cluster")
     if pages and secured:
-        authority = local_security.admin_login(brokers[0].folder.parent).authority_file
+        authority = str(local_security.authority_file(brokers[0].data.parent))
         say(f"to read them: curl --cacert {shlex.quote(authority)} --user admin {pages[0]}")
 
 
 def say_console(brokers: list[Broker]) -> None:
-    properties = brokers[0].properties()
-    if properties.get("garam.console.mode", "off") != "off":
+    if brokers[0].settings().get("garam.console.mode", "off") != "off":
         say(f"console: {'https' if brokers[0].is_secured() else 'http'}://{brokers[0].http()}/console/")
 
 
@@ -306,7 +257,7 @@ def say_client_settings(text: str) -> None:
 
 
 def refuse_if_running(data, brokers):
-    running = [str(broker.number) for broker in brokers if broker.is_running()]
+    running = [str(broker.node) for broker in brokers if broker.has_live_pid()]
     if running:
         raise ClusterError(f"brokers in {data} are already running ({', '.join(running)}): stop them with "
                            f"./dev cluster --stop --data {data}")
@@ -333,7 +284,7 @@ def prepare(options):
         # A secured cluster stays secured, so that a forgotten option does not expose its data.
         if not options.secure and not (existing and existing[0].is_secured()):
             return write_configurations(data, count, port, "PLAINTEXT", settings), ""
-        clients = local_security.create(data, garamd(), HOST, ",".join(f"{HOST}:{port + i}" for i in range(count)))
+        clients = local_security.create(data, garamd(), ",".join(f"{HOST}:{port + i}" for i in range(count)))
         settings = local_security.broker_settings(data) | settings
         return write_configurations(data, count, port, local_security.PROTOCOL, settings), clients
     except OSError as error:
@@ -345,8 +296,8 @@ def run_detached(options):
     began = time.monotonic()
     try:
         for broker in brokers:
-            broker.start_detached(garamd())
-        wait_ready(brokers, {broker.number for broker in brokers})
+            broker.start(garamd())
+        wait_ready(brokers)
     except BaseException:
         stop(brokers, patience=5)
         raise
@@ -363,13 +314,13 @@ def start_one(options):
     broker = Broker(options.data, options.start)
     if not broker.config.exists():
         raise ClusterError(f"{options.data} has no broker {options.start}")
-    if broker.is_running():
+    if broker.has_live_pid():
         raise ClusterError(f"broker {options.start} is already running")
     began = time.monotonic()
-    broker.start_detached(garamd())
+    broker.start(garamd())
     # Others may be down: only the broker itself must be a member again.
-    wait_ready([broker], {broker.number})
-    say(f"broker {broker.number} ready in {time.monotonic() - began:.2f} s on port "
+    wait_ready([broker])
+    say(f"broker {broker.node} ready in {time.monotonic() - began:.2f} s on port "
         f"{broker.client_port()}")
     return 0
 
@@ -392,9 +343,9 @@ def stop_all(options):
 
 def copy_log(broker, width):
     """Shows the broker's lines with its name before each, and keeps them in its log file."""
-    name = f"broker-{broker.number}".ljust(width)
+    name = f"broker-{broker.node}".ljust(width)
     if sys.stdout.isatty():
-        name = f"\033[{COLOURS[broker.number - 1]}m{name}\033[0m"
+        name = f"\033[{COLOURS[broker.node - 1]}m{name}\033[0m"
     with open(broker.log, "ab") as log:
         for line in broker.process.stdout:
             log.write(line)
@@ -408,10 +359,10 @@ def watch(brokers):
     while len(codes) < len(brokers):
         for broker in brokers:
             code = broker.process.poll()
-            if code is not None and broker.number not in codes:
-                codes[broker.number] = code
-                say(f"broker {broker.number} exited with code {code}; restart it with ./dev cluster --start "
-                    f"{broker.number} --data {broker.folder.parent}")
+            if code is not None and broker.node not in codes:
+                codes[broker.node] = code
+                say(f"broker {broker.node} exited with code {code}; restart it with ./dev cluster --start "
+                    f"{broker.node} --data {broker.data.parent}")
         time.sleep(0.1)
     return codes
 
@@ -426,7 +377,7 @@ def run_foreground(options):
             broker.start(garamd(), subprocess.PIPE)
             threads.append(threading.Thread(target=copy_log, args=(broker, 9), daemon=True))
             threads[-1].start()
-        wait_ready(brokers, {broker.number for broker in brokers})
+        wait_ready(brokers)
         say_client_settings(client_settings)
         say_metrics(brokers)
         say_console(brokers)
@@ -476,7 +427,7 @@ def main(arguments):
         if options.start is not None:
             return start_one(options)
         return run_detached(options) if options.detach else run_foreground(options)
-    except (ClusterError, local_security.SecurityError) as error:
+    except (ClusterError, local_security.SecurityError, readiness.StartError) as error:
         print(f"dev: {error}", file=sys.stderr)
         return 1
     except KeyboardInterrupt:

@@ -3,9 +3,11 @@ import os
 import pathlib
 import re
 import shutil
+import ssl
 import subprocess
 
-import cluster_probe
+from tools.cluster import properties, wire
+from tools.cluster.ports import HOST
 
 PROTOCOL = "SASL_SSL"
 RELEASE_COMMANDS = pathlib.Path(__file__).resolve().parent.parent / "build" / "release" / "bin"
@@ -28,10 +30,10 @@ def find_garam(garamd: str) -> str:
     return found
 
 
-def create(data: pathlib.Path, garamd: str, host: str, bootstrap: str) -> str:
+def create(data: pathlib.Path, garamd: str, bootstrap: str) -> str:
     """Creates the files that are missing, and returns the settings for clients as text."""
     ended = subprocess.run(
-        [find_garam(garamd), "security", "init", directory_in(data), "--hosts", f"localhost,{host}",
+        [find_garam(garamd), "security", "init", directory_in(data), "--hosts", f"localhost,{HOST}",
          "--brokers", bootstrap], stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
     if ended.returncode != 0:
         raise SecurityError(" ".join(ended.stderr.split()))
@@ -41,17 +43,32 @@ def create(data: pathlib.Path, garamd: str, host: str, bootstrap: str) -> str:
 
 def broker_settings(data: pathlib.Path) -> dict[str, str]:
     """The values keep the escapes of a properties file."""
-    lines = (directory_in(data) / "broker.properties").read_text().splitlines()
-    return dict(line.split("=", 1) for line in lines if "=" in line and line[0] != "#") | {
+    return properties.read(directory_in(data) / "broker.properties") | {
         "inter.broker.listener.name": PROTOCOL,
         "listener.security.protocol.map": f"{PROTOCOL}:{PROTOCOL},GARAM_HTTP:{PROTOCOL}",
         "garam.peer.security": "require",
     }
 
 
-def admin_login(data: pathlib.Path) -> cluster_probe.Login:
+def authority_file(data: pathlib.Path) -> pathlib.Path:
+    return directory_in(data) / "ca.pem"
+
+
+def admin_login(data: pathlib.Path) -> tuple[str, str]:
+    """The super user's name and password."""
     path = directory_in(data) / "admin.properties"
     found = re.search(r'username="([^"]*)" password="([^"]*)"', path.read_text()) if path.exists() else None
     if not found:
         raise SecurityError(f"{path} does not have the super user's password")
-    return cluster_probe.Login(str(directory_in(data) / "ca.pem"), found[1], found[2])
+    return found[1], found[2]
+
+
+def log_in(connection: wire.Connection, data: pathlib.Path) -> None:
+    """Starts TLS and logs in as the super user. Raises OSError or wire.ConnectionLost."""
+    user, password = admin_login(data)
+    context = ssl.create_default_context(cafile=authority_file(data))
+    connection.socket = context.wrap_socket(connection.socket, server_hostname=HOST)
+    error = (connection.call("SaslHandshake", 1, mechanism="PLAIN")["error_code"]
+             or connection.call("SaslAuthenticate", 1, auth_bytes=f"\0{user}\0{password}".encode())["error_code"])
+    if error:
+        raise PermissionError(f"the login of {user} failed with error {error}")

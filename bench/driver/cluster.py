@@ -1,16 +1,13 @@
 """Three brokers on the loopback interface: what is the same for Garam and for Kafka."""
 
-import os
 import shutil
 import signal
 import subprocess
 import time
 
-from driver import load, paths, ports, procfs, tls
-
-
-class StartError(Exception):
-    pass
+from driver import load, paths, procfs, tls
+from tools.cluster import ports, readiness
+from tools.cluster.broker import BrokerProcess, address_settings, stop_all, voter_list
 
 
 class Cluster:
@@ -25,10 +22,10 @@ class Cluster:
         self.uses_tls = uses_tls
         self.listener = "SSL" if uses_tls else "PLAINTEXT"
         # No other cluster has these ports, so none has this directory either.
-        self.ports = ports.reserve()
-        self.base_port = self.ports.first
+        self.block = ports.reserve_unused(ports.BENCHMARK_POOL)
+        self.base_port = self.block.ports.start
         self.data = paths.DATA / f"cluster-{self.base_port}"
-        self.processes = {}
+        self.members = {node: BrokerProcess(self.data, node) for node in self.nodes()}
         self.ready_s = None
 
     # What a kind of cluster says.
@@ -41,9 +38,6 @@ class Cluster:
 
     def version(self):
         raise NotImplementedError
-
-    def environment(self):
-        return dict(os.environ)
 
     def compiler_cpu_s(self) -> float:
         """The CPU time that the brokers have spent on compiling their own code."""
@@ -60,14 +54,24 @@ class Cluster:
         return self.base_port + 100 + node - 1
 
     def folder(self, node):
-        return self.data / f"broker-{node}"
+        return self.members[node].data
+
+    def config(self, node):
+        return self.members[node].config
 
     @property
     def bootstrap(self):
         return ",".join(f"127.0.0.1:{self.port(node)}" for node in self.nodes())
 
-    def voters(self):
-        return ",".join(f"{node}@127.0.0.1:{self.peer_port(node)}" for node in self.nodes())
+    @property
+    def processes(self):
+        """The last process of each broker that was started since stop()."""
+        return {node: member.process for node, member in self.members.items() if member.process}
+
+    def common_settings(self, node):
+        voters = voter_list({voter: self.peer_port(voter) for voter in self.nodes()})
+        return {"node.id": node, **address_settings(self.listener, self.port(node), voters),
+                "log.dirs": self.folder(node), "min.insync.replicas": min(2, self.brokers)}
 
     def set_up_tls(self) -> dict[str, object]:
         """Returns the brokers' settings for TLS, if the cluster uses it."""
@@ -82,8 +86,7 @@ class Cluster:
 
     def wipe_node(self, node):
         """Gives a stopped broker an empty data directory."""
-        shutil.rmtree(self.folder(node))
-        self.folder(node).mkdir()
+        self.members[node].wipe()
 
     def start(self):
         """Starts all brokers; returns the seconds from the first exec until each lists all."""
@@ -95,28 +98,21 @@ class Cluster:
         return self.ready_s
 
     def start_node(self, node):
-        with open(self.data / f"broker-{node}.log", "ab") as log:
-            self.processes[node] = subprocess.Popen(
-                self.command(node), stdout=log, stderr=log, stdin=subprocess.DEVNULL,
-                cwd=self.data, env=self.environment(), start_new_session=True)
+        self.members[node].launch(self.command(node), cwd=self.data)
 
     def wait_ready(self, seconds=90):
-        waiting = subprocess.Popen(load.command(self, "ready", "--seconds", seconds),
-                                   stderr=subprocess.PIPE, text=True)
-        while waiting.poll() is None:
-            dead = [n for n, p in self.processes.items() if p.poll() is not None]
-            if dead:
+        """Asks with the load generator, because its retries are part of the measured start."""
+        started = [self.members[node] for node in self.processes]
+        with subprocess.Popen(load.command(self, "ready", "--seconds", seconds), stderr=subprocess.PIPE,
+                              text=True) as waiting:
+            try:
+                readiness.wait_ready(started, lambda: "no response" if waiting.poll() is None else "", 2 * seconds)
+            except readiness.StartError as error:
+                raise readiness.StartError(f"{self.name}: {error}") from None
+            finally:
                 waiting.kill()
-                waiting.wait()
-                raise StartError(
-                    f"{self.name} broker {dead[0]} exited; end of its log:\n{self.log_tail(dead[0])}")
-            time.sleep(0.01)
-        if waiting.returncode != 0:
-            raise StartError(f"{self.name}: {waiting.stderr.read().strip()}\n{self.log_tail(1)}")
-
-    def log_tail(self, node, lines=15):
-        text = (self.data / f"broker-{node}.log").read_text(errors="replace")
-        return "\n".join(text.splitlines()[-lines:])
+            if waiting.returncode != 0:
+                raise readiness.StartError(f"{self.name}: {waiting.stderr.read().strip()}{started[0].log_tail(15)}")
 
     def pids(self):
         return [p.pid for p in self.processes.values() if p.poll() is None]
@@ -125,19 +121,12 @@ class Cluster:
         return procfs.usage_of(self.pids())
 
     def signal_node(self, node, number):
-        self.processes[node].send_signal(number)
+        self.members[node].signal(number)
 
     def wait_node(self, node, seconds=60):
-        self.processes[node].wait(seconds)
+        self.members[node].wait(seconds)
 
     def stop(self, number=signal.SIGTERM):
-        for process in self.processes.values():
-            if process.poll() is None:
-                process.send_signal(number)
-        for process in self.processes.values():
-            try:
-                process.wait(30)
-            except subprocess.TimeoutExpired:
-                process.kill()
-                process.wait()
-        self.processes.clear()
+        stop_all(self.members.values(), number)
+        for member in self.members.values():
+            member.process = None

@@ -3,8 +3,10 @@
 import subprocess
 
 from driver import paths
-from driver.cluster import Cluster, StartError
+from driver.cluster import Cluster
 from driver.kafka import LONG_MAX
+from tools.cluster import properties
+from tools.cluster.readiness import StartError
 
 
 class Garam(Cluster):
@@ -31,7 +33,7 @@ class Garam(Cluster):
         return f"Garam {commit}"
 
     def command(self, node):
-        return [str(self.garamd), "--config", str(self.data / f"node-{node}.properties")]
+        return [str(self.garamd), "--config", str(self.config(node))]
 
     def configure(self):
         if not self.garamd.exists():
@@ -42,15 +44,5 @@ class Garam(Cluster):
             security["garam.peer.security"] = "require"
         for node in self.nodes():
             self.folder(node).mkdir(parents=True)
-            properties = {
-                "node.id": node,
-                "controller.quorum.voters": self.voters(),
-                "listeners": f"{self.listener}://127.0.0.1:{self.port(node)}",
-                "advertised.listeners": f"{self.listener}://127.0.0.1:{self.port(node)}",
-                "log.dirs": self.folder(node),
-                "min.insync.replicas": min(2, self.brokers),
-            } | security | self.settings
-            if self.metrics:
-                properties["garam.http.listener"] = f"127.0.0.1:{self.metrics_port(node)}"
-            path = self.data / f"node-{node}.properties"
-            path.write_text("".join(f"{key}={value}\n" for key, value in properties.items()))
+            metrics = {"garam.http.listener": f"127.0.0.1:{self.metrics_port(node)}"} if self.metrics else {}
+            properties.write(self.config(node), self.common_settings(node) | security | self.settings | metrics)

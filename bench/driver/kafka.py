@@ -6,7 +6,9 @@ import subprocess
 import sys
 
 from driver import paths, procfs
-from driver.cluster import Cluster, StartError
+from driver.cluster import Cluster
+from tools.cluster import properties
+from tools.cluster.readiness import StartError
 
 LONG_MAX = 9223372036854775807
 
@@ -50,39 +52,33 @@ class Kafka(Cluster):
         return ["java", *HEAP, "-cp", f"{paths.KAFKA_JARS}/*"]
 
     def command(self, node):
-        return [*self._java(), "kafka.Kafka", str(self.data / f"node-{node}.properties")]
+        return [*self._java(), "kafka.Kafka", str(self.config(node))]
 
     def configure(self):
         fetch_jars()
         security = self.set_up_tls()
         for node in self.nodes():
             self.folder(node).mkdir(parents=True)
-            properties = {
+            settings = self.common_settings(node) | {
                 "process.roles": "broker,controller",
-                "node.id": node,
-                "controller.quorum.voters": self.voters(),
                 "listeners": f"{self.listener}://127.0.0.1:{self.port(node)},"
                              f"CONTROLLER://127.0.0.1:{self.peer_port(node)}",
-                "advertised.listeners": f"{self.listener}://127.0.0.1:{self.port(node)}",
                 "controller.listener.names": "CONTROLLER",
                 "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT",
-                "log.dirs": self.folder(node),
                 "default.replication.factor": min(3, self.brokers),
-                "min.insync.replicas": min(2, self.brokers),
                 "offsets.topic.replication.factor": min(3, self.brokers),
                 # Space of deleted topics comes back between two scenarios.
                 "log.segment.delete.delay.ms": 200,
                 "log.initial.task.delay.ms": 1000,
             } | security | self.settings
-            path = self.data / f"node-{node}.properties"
-            path.write_text("".join(f"{key}={value}\n" for key, value in properties.items()))
+            properties.write(self.config(node), settings)
         self.format(self.nodes())
 
     def format(self, nodes):
         # A short-lived JVM starts faster without its optimizing compiler.
         running = [subprocess.Popen(
             ["java", "-XX:TieredStopAtLevel=1", "-cp", f"{paths.KAFKA_JARS}/*", "kafka.tools.StorageTool",
-             "format", "-t", CLUSTER_ID, "-c", str(self.data / f"node-{node}.properties")],
+             "format", "-t", CLUSTER_ID, "-c", str(self.config(node))],
             stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) for node in nodes]
         outputs = [process.communicate()[0] for process in running]
         for process, output in zip(running, outputs):

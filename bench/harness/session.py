@@ -14,14 +14,14 @@ import time
 from collections.abc import Callable, Iterator
 
 from driver import load, paths, procfs, table
-from driver.cluster import Cluster, StartError
-
+from driver.cluster import Cluster
 from harness import floor, plan
 from harness.clients import Result
 from harness.plan import Needs, Step
 from harness.scenarios import warm_up
 from harness.sizes import Size
 from harness.trial import Trial
+from tools.cluster.readiness import StartError
 
 FAILURES = (StartError, load.LoadError, OSError, subprocess.TimeoutExpired)
 FREE_GIB_MIN = 20
@@ -155,7 +155,7 @@ class Session:
         finally:  # Again, in case the run was interrupted just now.
             cluster.stop(signal.SIGKILL)
             cluster.wipe(trims=False)
-            cluster.ports.release()
+            cluster.block.release()
 
     def close(self) -> None:
         while self.paused:

@@ -7,7 +7,6 @@ import re
 import subprocess
 import time
 
-from support import kafka_wire as wire, schema_wire
 from support.cluster import Broker, eventually, looks
 
 # Callgrind resets its counters when the broker enters the first function, and writes them to a new file when it enters
@@ -79,10 +78,10 @@ class CountedBroker:
             assert vgdb.returncode == 0, vgdb.communicate()[0]
 
     def reset(self) -> None:
-        schema_wire.call(self.connection, "DescribeCluster", 0)
+        self.connection.call("DescribeCluster", 0)
 
     def request_dump(self) -> None:
-        self.dump_request = self.connection.send(wire.API_VERSIONS, 0, b"")
+        self.dump_request = self.connection.send("ApiVersions", 0)
 
     def read_dump(self) -> Counts:
         """Returns the counts from `reset` to `request_dump`. They include a part of those two requests."""

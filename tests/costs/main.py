@@ -13,7 +13,7 @@ import sys
 import tempfile
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "e2e"))
+sys.path[1:1] = [str(HERE.parent / "e2e"), str(HERE.parents[1])]
 
 import costs  # noqa: E402
 import workloads  # noqa: E402

@@ -4,8 +4,8 @@ import pathlib
 from collections.abc import Callable, Iterator
 
 from callgrind import CountedBroker, Counts, wait_idle
-from support import kafka_wire as wire, schema_wire
 from support.cluster import Cluster, eventually
+from tools.cluster import wire
 
 # The limit for every wait. Only a broker that hangs reaches it.
 TIMEOUT_SECONDS = 120
@@ -71,8 +71,8 @@ class CountedCluster:
         topic = {"name": name, "num_partitions": -1, "replication_factor": -1,
                  "assignments": [{"partition_index": index, "broker_ids": replicas} for index in range(partitions)],
                  "configs": [{"name": key, "value": value} for key, value in configs.items()]}
-        response = schema_wire.call(self.clients[self.controller], "CreateTopics", 4, topics=[topic],
-                                    timeout_ms=TIMEOUT_SECONDS * 1000)
+        response = self.clients[self.controller].call("CreateTopics", 4, topics=[topic],
+                                                      timeout_ms=TIMEOUT_SECONDS * 1000)
         assert response["topics"][0]["error_code"] == wire.NONE, response
 
     def create_partition(self, topic: str, configs: dict[str, str]) -> int:

@@ -5,7 +5,9 @@ import urllib.request
 
 import maven
 from programs import Program, Programs
-from support.cluster import HOST, Cluster, free_ports
+from support.cluster import Cluster
+from tools.cluster import properties
+from tools.cluster.ports import HOST, free_ports
 
 WAIT = 120
 
@@ -29,7 +31,7 @@ class Worker:
             "scheduled.rebalance.max.delay.ms": "0",
         }
         file = programs.directory / f"{self.address}.properties"
-        file.write_text("".join(f"{key}={value}\n" for key, value in settings.items()))
+        properties.write(file, settings)
         self.program: Program = programs.start(
             *maven.java("connect"), "org.apache.kafka.connect.cli.ConnectDistributed", str(file))
 

@@ -8,6 +8,7 @@ import pytest
 import maven
 from programs import Program, Programs, Reader
 from support.cluster import Cluster, eventually
+from tools.cluster import properties
 
 RECORDS = 100_000
 READ = 600  # The committed offset of a group in the source cluster.
@@ -41,7 +42,7 @@ def start_mirror(programs: Programs, source: Cluster, target: Cluster) -> Progra
         "replication.factor": "1",
     }
     file = programs.directory / "mirror.properties"
-    file.write_text("".join(f"{key}={value}\n" for key, value in settings.items()))
+    properties.write(file, settings)
     return programs.start(*maven.java("mirror"), "org.apache.kafka.connect.mirror.MirrorMaker", str(file))
 
 

@@ -4,7 +4,9 @@ from names import Names, name
 from network import Network, address
 from preloaded import Preloaded
 from share_groups import BROKER_SETTINGS
-from support.cluster import HOST, Broker, Cluster, free_ports
+from support.cluster import Broker, Cluster
+from tools.cluster.broker import address_settings
+from tools.cluster.ports import HOST, free_ports
 
 CLIENT_PORT, CONTROL_PORT = 29092, 29093  # In namespaces where nobody else is.
 
@@ -30,9 +32,7 @@ class NemesisCluster(Cluster):
                 self.disks[node] = Disk(data, minutes)
             settings = {
                 "node.id": node,
-                "listeners": f"PLAINTEXT://{host}:{port}",
-                "advertised.listeners": f"PLAINTEXT://{host}:{port}",
-                "controller.quorum.voters": voters,
+                **address_settings("PLAINTEXT", port, voters, host),
                 "garam.control.listener": f"{host}:{control}",
                 "log.dirs": data,
                 **BROKER_SETTINGS,

@@ -14,7 +14,7 @@ import typing
 
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parent.parent
-sys.path.insert(0, str(HERE.parent / "e2e"))
+sys.path[1:1] = [str(HERE.parent / "e2e"), str(ROOT)]
 
 import cut_off  # noqa: E402
 import isolation  # noqa: E402  The end-to-end tests' modules are found from here on.

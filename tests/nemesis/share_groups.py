@@ -1,8 +1,9 @@
 """The share groups of a run: one for each topic, with a common dead-letter topic."""
 from clients import Clients, name_of
 from recovery import wait_for
-from support import kafka_wire as wire, share_wire
+from support import share_wire
 from support.cluster import Cluster
+from tools.cluster import wire
 
 DEAD_LETTERS = "dlq.nemesis"
 OFFSETS = "__consumer_offsets"
@@ -23,7 +24,7 @@ def group_of(topic: str) -> str:
 def are_supported(cluster: Cluster) -> bool:
     """Older releases have no share groups."""
     with cluster.running()[0].connect() as connection:
-        return any(api["api_key"] == SHARE_FETCH for api in share_wire.call(connection, "ApiVersions", 0)["api_keys"])
+        return any(api["api_key"] == SHARE_FETCH for api in connection.call("ApiVersions", 0)["api_keys"])
 
 
 def header_values(batch: bytes, name: str) -> list[str]:

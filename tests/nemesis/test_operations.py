@@ -1,7 +1,7 @@
 """The parts of the test of operations that need no cluster, except the checker."""
 from operations import batches, sequence
 from operations.advice import Advice, Problems, corrected, named_in
-from support import kafka_wire as wire
+from tools.cluster import wire
 
 DRAWN = [sequence.draw(seed) for seed in range(300)]
 

@@ -68,7 +68,11 @@ garam_test(cli_test TOOLS SOURCES cli/ EXCEPT cli/experiment/ DEPS garam_own_com
 garam_test(experiment_test TOOLS SOURCES cli/experiment/ DEPS garam_own_commands)
 
 garam_test(bench_test TOOLS SOURCES bench/ DEPS garam_bench_lib)
-# There is nothing to build, but ./dev test NAME builds the target with the test's name.
-add_custom_target(bench_harness_test)
-add_test(NAME bench_harness_test COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/bench/harness_test.py)
-set_tests_properties(bench_harness_test PROPERTIES LABELS tools)
+
+# Tests in Python. There is nothing to build, but ./dev test NAME builds the target with the test's name.
+foreach(script bench/harness_test tools/cluster_test)
+  string(REPLACE / _ name ${script})
+  add_custom_target(${name})
+  add_test(NAME ${name} COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/${script}.py)
+  set_tests_properties(${name} PROPERTIES LABELS tools)
+endforeach()

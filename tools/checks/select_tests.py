@@ -81,6 +81,7 @@ END_TO_END = {
     "tests/e2e/clients/": "applications/ group_clients share_clients transactions bank",
     "tests/released_settings/": "released_settings",
     "tests/stored/": "upgrade",
+    "tools/cluster/": "startup/ protocol/",
 }
 
 UNIT_TEST = re.compile(r"^(?:TYPED_)?TEST(?:_[FP])?\(\s*(\w+),\s*(\w+)\)", re.MULTILINE)

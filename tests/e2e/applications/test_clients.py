@@ -5,9 +5,9 @@ import pytest
 from confluent_kafka.admin import AdminClient, NewTopic as ConfluentNewTopic
 from kafka.admin import KafkaAdminClient, NewTopic
 
-from support import kafka_wire as wire
 from support.cluster import eventually
 from support.shards import also_with_two_shards
+from tools.cluster import wire
 
 WAIT = 30
 

@@ -3,8 +3,9 @@ import collections
 
 import pytest
 
-from support import kafka_wire as wire, kcat
+from support import kcat
 from support.shards import also_with_two_shards
+from tools.cluster import wire
 
 LINES = 100_000
 PARTITIONS = 3

@@ -10,10 +10,11 @@ import confluent_kafka
 import kafka
 import pytest
 
-from support import copies, kafka_tools, kafka_wire as wire
+from support import copies, kafka_tools
 from support.cluster import Cluster, eventually
 from support.copies import delete_records, garam, manifest_of
 from support.namespaces import unshare
+from tools.cluster import wire
 
 POLICY_VIOLATION = 44
 FAR = 10**12

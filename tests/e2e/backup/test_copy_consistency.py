@@ -10,11 +10,12 @@ import time
 import confluent_kafka
 import pytest
 
-from support import copies, kafka_wire as wire
+from support import copies
 from support.admin_client import admin_call
 from support.cluster import Cluster, eventually
 from support.copies import SECONDS, begin, cut_over, garam, manifest_of, short_timeout
 from support.majority_loss import await_replicated
+from tools.cluster import wire
 
 SETTINGS = {**copies.SETTINGS, "log.retention.check.interval.ms": 100}
 DAY_MS = 86_400_000

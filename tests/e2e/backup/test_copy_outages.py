@@ -6,10 +6,11 @@ import confluent_kafka
 import pytest
 from confluent_kafka import admin
 
-from support import copies, garam_tools, kafka_wire as wire, two_replicas
+from support import copies, garam_tools, two_replicas
 from support.cluster import eventually
 from support.copies import SECONDS, SETTINGS, begin, cut_over, garam, manifest_of, short_timeout
 from support.majority_loss import await_replicated
+from tools.cluster import wire
 
 OFFSETS = "__consumer_offsets"
 GROUPS = "cab"  # By their partition of OFFSETS.

@@ -1,6 +1,7 @@
 """Secrets that brokers and commands take from config providers, and JVM options in variables."""
 from support import garam_tools, secure
-from support.cluster import HOST, eventually
+from support.cluster import eventually
+from tools.cluster.ports import HOST
 
 PACKAGE = "org.apache.kafka.common.config.provider"
 PROVIDERS = {"config.providers": "env,dir", "config.providers.env.class": f"{PACKAGE}.EnvVarConfigProvider",

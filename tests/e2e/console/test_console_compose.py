@@ -2,10 +2,10 @@
 import pytest
 from playwright.sync_api import expect
 
-from support.cluster import HOST, free_ports
 from support.console import web_console
 from support.console.group_setup import commit, produce
 from support.console.web_console import Api, page_url
+from tools.cluster.ports import HOST, free_ports
 
 
 @pytest.fixture

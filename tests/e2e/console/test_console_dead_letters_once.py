@@ -4,12 +4,12 @@ import json
 import subprocess
 import time
 
-from support import kafka_wire as wire
 from support.cluster import eventually
 from support.console import web_console
 from support.console.letters_support import (HISTORY, dlq, dlq_json, dlq_words, fill, send, spring_headers, states,
                                              stored, values)
 from support.console.records_support import produce
+from tools.cluster import wire
 
 DAY_MS = 86_400_000
 

@@ -9,11 +9,12 @@ import socket
 
 import pytest
 
-from support import kafka_wire as wire
+from support import secure
 from support.cluster import Cluster, eventually
 from support.console import web_console
 from support.console.web_console import Api
-from support.ports import HOST
+from tools.cluster import wire
+from tools.cluster.ports import HOST
 
 TOPIC, GROUP, CONTENT = "payroll-dlt", "payroll-readers", "salary-of-the-director"
 MODES = ["metadata", "read-only", "read-write"]
@@ -140,7 +141,7 @@ def test_the_mode_is_enforced_for_a_super_user(healthy):
 
 
 def test_no_response_shows_a_password(healthy):
-    passwords = [web_console.secure.password_of(user) for user in ("admin", "alice", "broker")]
+    passwords = [secure.password_of(user) for user in ("admin", "alice", "broker")]
     responses = [each.send(Api(healthy[2], "admin"))[1] for each in operations()]
     assert any("sasl.jaas.config" in content for content in responses)
     assert [password for password in passwords if password in "".join(responses)] == []

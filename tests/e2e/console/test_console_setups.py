@@ -13,7 +13,7 @@ from support import secure
 from support.cluster import PATIENCE
 from support.console import browser, web_console
 from support.console.web_console import Api, base_url
-from support.ports import HOST
+from tools.cluster.ports import HOST
 
 
 @contextlib.contextmanager

@@ -2,12 +2,12 @@
 import confluent_kafka
 from playwright.sync_api import expect
 
-from support import kafka_wire as wire
 from support.cluster import eventually
 from support.console import browser, web_console
 from support.console.web_console import Api, Ref, page_url
 from support.transactional_producer import NEW_EPOCHS, WAIT, Producer
 from support.transactions import await_committed, read_all, write_non_transactional
+from tools.cluster import wire
 
 STATE = "__transaction_state"
 MARKUP = "<img src=x onerror=alert(1)> 결제 'a'&b=%41+$HOME"

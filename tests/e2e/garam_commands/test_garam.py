@@ -8,6 +8,7 @@ import pytest
 
 from support import cluster, garam_tools
 from support.garam_lines import call, run
+from tools.cluster.ports import HOST, free_ports
 
 
 def test_a_newcomers_tour(make_cluster):
@@ -110,13 +111,13 @@ def test_a_broker_started_as_tutorials_do(tmp_path):
     for name in ("kafka-storage", "kafka-server-start", "kafka-server-stop"):
         (commands / f"{name}.sh").symlink_to(garam_tools.program())
     node = random.SystemRandom().randrange(10**6, 2 * 10**9)
-    port, control = cluster.free_ports(2)
-    address = f"{cluster.HOST}:{port}"
+    port, control = free_ports(2)
+    address = f"{HOST}:{port}"
     (tmp_path / "server.properties").write_text(f"""process.roles=broker,controller
 node.id={node}
-controller.quorum.bootstrap.servers={cluster.HOST}:{control}
-listeners=PLAINTEXT://{address},CONTROLLER://{cluster.HOST}:{control}
-advertised.listeners=PLAINTEXT://{address},CONTROLLER://{cluster.HOST}:{control}
+controller.quorum.bootstrap.servers={HOST}:{control}
+listeners=PLAINTEXT://{address},CONTROLLER://{HOST}:{control}
+advertised.listeners=PLAINTEXT://{address},CONTROLLER://{HOST}:{control}
 inter.broker.listener.name=PLAINTEXT
 controller.listener.names=CONTROLLER
 listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT

@@ -3,7 +3,7 @@ import http.server
 import threading
 
 from support import garam_tools
-from support.cluster import HOST, free_ports
+from tools.cluster.ports import HOST, free_ports
 
 
 def test_the_http_listener_of_a_broker_is_recognized(make_cluster) -> None:

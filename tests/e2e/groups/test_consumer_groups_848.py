@@ -3,10 +3,11 @@ import signal
 
 import pytest
 
-from support import kafka_tools, kafka_wire as wire
+from support import kafka_tools
 from support.cluster import eventually
 from support.group_members import LONG_SESSION_MS, WAIT, awaits, describe, members, produce  # noqa: F401
 from support.share_wire import set_group_configs
+from tools.cluster import wire
 
 CLIENT = "librdkafka-consumer"
 

@@ -5,9 +5,10 @@ import pytest
 from confluent_kafka import ConsumerGroupTopicPartitions
 from confluent_kafka.admin import AdminClient
 
-from support import kafka_tools, kafka_wire as wire
+from support import kafka_tools
 from support.cluster import eventually
 from support.group_members import LONG_SESSION_MS, WAIT, awaits, describe, members  # noqa: F401
+from tools.cluster import wire
 
 
 @pytest.fixture(scope="module")

@@ -10,9 +10,9 @@ import pytest
 
 from support import garam_tools, kafka_tools
 from support.cluster import Cluster, eventually
-from support.kafka_wire import GROUP
 from support.streams_member import StreamsMember, Subtopology
 from support.transcript import difference, rows_of
+from tools.cluster.wire import GROUP
 
 WAIT = 30
 INVALID_REQUEST, UNKNOWN_MEMBER_ID, GROUP_ID_NOT_FOUND, FENCED_MEMBER_EPOCH = 42, 25, 69, 110
@@ -114,7 +114,7 @@ GROUP COORDINATOR (ID) ASSIGNOR STATE #MEMBERS
 {group} 127.0.0.1:* (*) sticky Stable 1
 $ kafka-streams-groups --describe --group {group} --members
 GROUP MEMBER PROCESS CLIENT-ID ASSIGNMENTS
-{group} a a garam-e2e ACTIVE: 0:[0,1,2];
+{group} a a garam-dev ACTIVE: 0:[0,1,2];
 $ kafka-streams-groups --describe --group {group}
 GROUP TOPIC PARTITION OFFSET-LAG
 {group} lines 0 0

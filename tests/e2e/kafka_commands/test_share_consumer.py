@@ -7,9 +7,10 @@ import subprocess
 import confluent_kafka
 import pytest
 
-from support import garam_tools, kafka_tools, kafka_wire as wire, share_wire
+from support import garam_tools, kafka_tools, share_wire
 from support.cluster import PATIENCE, eventually
 from support.console_commands import SERIALIZATION, shape, start
+from tools.cluster import wire
 
 CONSOLE, PERF = "kafka-console-share-consumer", "kafka-share-consumer-perf-test"
 WAIT = 30

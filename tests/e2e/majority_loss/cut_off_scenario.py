@@ -1,7 +1,7 @@
 """Cuts one broker off from the others for a minute under load, while clients can reach all three.
 
 usage: cut_off_scenario.py DIRECTORY
-It must run in a private network namespace, with tests/nemesis in PYTHONPATH. test_read_only.py runs it.
+It must run in a private network namespace, and imports tests/nemesis/network.py. test_read_only.py runs it.
 """
 import pathlib
 import sys
@@ -11,6 +11,7 @@ from network import Network, address
 from support import kcat
 from support.cluster import Cluster, eventually
 from support.writer import Writers
+from tools.cluster.broker import address_settings
 
 TOPIC, PARTITIONS, RATE, CUT_SECONDS = "cut", 6, 300, 60
 CLIENT_PORT, CONTROL_PORT = 9092, 9093
@@ -24,10 +25,8 @@ class WiredCluster(Cluster):
         voters = ",".join(f"{node}@{address(node)}:{CONTROL_PORT}" for node in self.brokers)
         for node, broker in self.brokers.items():
             broker.host, broker.port, broker.enter = address(node), CLIENT_PORT, network.enter_command(node)
-            listener = f"PLAINTEXT://{broker.host}:{CLIENT_PORT}"
-            broker.settings.update({"listeners": listener, "advertised.listeners": listener,
-                                    "controller.quorum.voters": voters,
-                                    "garam.control.listener": f"{broker.host}:{CONTROL_PORT}"})
+            broker.settings |= address_settings("PLAINTEXT", CLIENT_PORT, voters, broker.host)
+            broker.settings["garam.control.listener"] = f"{broker.host}:{CONTROL_PORT}"
 
     def bootstrap(self) -> str:
         return ",".join(f"{broker.host}:{broker.port}" for broker in self.brokers.values())

@@ -7,7 +7,7 @@ import pytest
 from support import garam_tools, kcat
 from support.cluster import await_line, eventually, refusal
 from support.layouts import health, with_controllers
-from support.ports import HOST
+from tools.cluster.ports import HOST
 
 FIXED_ID = {"garam.cluster.id": "AAECAwQFBgcICQoLDA0ODw"}
 VOTERS = "controller.quorum.voters"

@@ -10,7 +10,7 @@ import confluent_kafka
 import kafka
 import pytest
 
-from support import garam_tools, kafka_tools, kafka_wire as wire, kcat
+from support import garam_tools, kafka_tools, kcat
 from support.cluster import PATIENCE, Cluster, eventually
 from support.majority_loss import (CAUSE, SETTINGS, VALUES, WAIT, address, await_read_only, await_replicated, fill,
                                    garam, lose_majority)
@@ -18,6 +18,7 @@ from support.namespaces import private_network
 from support.paths import ROOT, python_environment
 from support.transactional_producer import NEW_EPOCHS, Producer
 from support.transactions import await_committed
+from tools.cluster import wire
 
 NOT_ENOUGH_REPLICAS = 19
 ISOLATIONS = ["read_uncommitted", "read_committed"]

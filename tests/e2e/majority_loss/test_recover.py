@@ -5,7 +5,7 @@ import subprocess
 import confluent_kafka
 import pytest
 
-from support import garam_tools, kafka_wire as wire, kcat, share_wire as share
+from support import garam_tools, kcat, share_wire as share
 from support.cluster import eventually
 from support.layouts import with_controllers
 from support.majority_loss import (SETTINGS, VALUES, WAIT, address, await_replicated, dump, fill, garam, lose_majority,
@@ -14,6 +14,7 @@ from support.manual import play_page
 from support.transactional_producer import NEW_EPOCHS, OLD, Producer
 from support.transactions import await_committed
 from support.writer import Writers
+from tools.cluster import wire
 
 
 @pytest.fixture(scope="module")

@@ -2,13 +2,13 @@
 import confluent_kafka
 import pytest
 
-from support import garam_tools, kafka_tools, kafka_wire as wire, kcat
+from support import garam_tools, kafka_tools, kcat
 from support.cluster import await_line, eventually
 from support.layouts import health, with_controllers
 from support.majority_loss import WAIT, address, await_replicated, dump, garam, recover, values_of
-from support.schema_wire import call
 from support.transactional_producer import NEW_EPOCHS, OLD, Producer
 from support.transactions import await_committed
+from tools.cluster import wire
 
 SMALL = {"offsets.topic.num.partitions": 1, "transaction.state.log.num.partitions": 1}
 # By default, the controller adds replicas to an internal topic until it has three.
@@ -210,7 +210,7 @@ def test_no_plan_omits_the_partition_of_a_broker_that_has_just_started_empty(mak
     cluster[3].wipe()
     with cluster[1].connect() as first, cluster[2].connect() as second:
         def plan():
-            responses = (call(each, "RecoverCluster", 0) for each in (first, second))
+            responses = (each.call("RecoverCluster", 0) for each in (first, second))
             return next((each for each in responses if each["error_code"] == wire.NONE), None)
 
         cluster[3].start()

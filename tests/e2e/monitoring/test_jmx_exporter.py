@@ -7,9 +7,10 @@ import confluent_kafka
 import pytest
 
 from support import secure
-from support.cluster import HOST, PATIENCE, eventually, free_ports
+from support.cluster import PATIENCE, eventually
 from support.prometheus import series
 from support.secure_http import basic
+from tools.cluster.ports import HOST, free_ports
 
 pytestmark = pytest.mark.garam_only
 

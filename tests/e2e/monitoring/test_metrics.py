@@ -6,10 +6,12 @@ import time
 import confluent_kafka
 import pytest
 
-from support import cluster as clusters, kafka_tools, kafka_wire as wire, share_wire as share
-from support.cluster import Cluster, eventually, free_ports
+from support import kafka_tools, share_wire as share
+from support.cluster import Cluster, eventually, program
 from support.paths import ROOT
 from support.prometheus import series
+from tools.cluster import wire
+from tools.cluster.ports import HOST, free_ports
 
 TOPIC = "watched"
 RECORDS = 7
@@ -27,7 +29,7 @@ def scraped(tmp_path_factory):
     """Three brokers, and a group without members that has consumed part of a topic."""
     cluster = Cluster(tmp_path_factory.mktemp("scraped"))
     for broker, port in zip(cluster.brokers.values(), free_ports(3), strict=True):
-        broker.settings["garam.http.listener"] = f"{clusters.HOST}:{port}"
+        broker.settings["garam.http.listener"] = f"{HOST}:{port}"
     try:
         cluster.start()
         cluster.create_topic(TOPIC, 1, 3)
@@ -44,7 +46,7 @@ def scraped(tmp_path_factory):
 
 
 def test_the_manual_lists_every_metric(scraped):
-    shown = subprocess.run([clusters.program(), "--metrics"], capture_output=True, text=True, check=True).stdout
+    shown = subprocess.run([program(), "--metrics"], capture_output=True, text=True, check=True).stdout
     page = ROOT / "docs" / "metrics.md"
     assert page.read_text() == shown, "run: garamd --metrics > docs/metrics.md"
     named = set(re.findall(r"^\| `(\w+)`", shown, re.M))
@@ -130,7 +132,7 @@ def test_a_new_leader_counts_the_gap(scraped):
 
 
 def test_an_unread_transaction_marker_has_no_age(make_cluster):
-    cluster = make_cluster(1, {"garam.http.listener": f"{clusters.HOST}:{free_ports(1)[0]}",
+    cluster = make_cluster(1, {"garam.http.listener": f"{HOST}:{free_ports(1)[0]}",
                                "offsets.topic.num.partitions": 1, "transaction.state.log.num.partitions": 1}).start()
     cluster.create_topic(TOPIC, 1)
     producer = confluent_kafka.Producer({"bootstrap.servers": cluster.bootstrap(), "transactional.id": "writer"})
@@ -152,7 +154,7 @@ def test_an_unread_transaction_marker_has_no_age(make_cluster):
 
 def test_an_offline_partition_makes_the_lag_of_its_topic_unknown(make_cluster):
     cluster = make_cluster(3, {"offsets.topic.num.partitions": 1})
-    cluster[1].settings["garam.http.listener"] = f"{clusters.HOST}:{free_ports(1)[0]}"
+    cluster[1].settings["garam.http.listener"] = f"{HOST}:{free_ports(1)[0]}"
     cluster.start().create_topic(TOPIC, 3, 1)
     consumer = confluent_kafka.Consumer({"bootstrap.servers": cluster.bootstrap(), "group.id": "reader"})
     consumer.commit(offsets=[confluent_kafka.TopicPartition(TOPIC, each, 0) for each in range(3)], asynchronous=False)

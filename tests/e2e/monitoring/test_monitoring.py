@@ -11,9 +11,11 @@ import time
 import confluent_kafka
 import pytest
 
-from support import kafka_wire as wire, prometheus, secure, share_wire as share, syscalls
-from support.cluster import HOST, Cluster, eventually, free_ports
+from support import prometheus, secure, share_wire as share, syscalls
+from support.cluster import Cluster, eventually
 from support.small_disks import give_small_disk, little_space
+from tools.cluster import wire
+from tools.cluster.ports import HOST, free_ports
 
 pytestmark = pytest.mark.extended
 

@@ -10,7 +10,8 @@ import confluent_kafka
 import pytest
 
 from support import garam_tools, kafka_tools, prometheus, syscalls
-from support.cluster import HOST, eventually, free_ports, lasting
+from support.cluster import eventually, lasting
+from tools.cluster.ports import HOST, free_ports
 
 pytestmark = [pytest.mark.extended, pytest.mark.garam_only]
 

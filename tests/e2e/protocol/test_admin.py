@@ -9,8 +9,9 @@ import kafka
 import pytest
 from confluent_kafka.admin import AdminClient, ConfigResource, ResourceType
 
-from support import kafka_tools, kafka_wire as wire
+from support import kafka_tools
 from support.cluster import eventually
+from tools.cluster import wire
 
 GET_TELEMETRY_SUBSCRIPTIONS, PUSH_TELEMETRY = 71, 72
 

@@ -5,8 +5,10 @@ import struct
 
 import pytest
 
-from support import kafka_wire as wire
 from support.shards import also_with_two_shards
+from tools.cluster import wire
+
+PRODUCE, FETCH, METADATA, CREATE_TOPICS = map(wire.api_key, ("Produce", "Fetch", "Metadata", "CreateTopics"))
 
 
 @pytest.fixture
@@ -42,10 +44,10 @@ def test_garbage_closes_the_connection(healthy):
     assert refused(healthy, b"GET / HTTP/1.1\r\nHost: localhost\r\n\r\n")
 
 
-@pytest.mark.parametrize("api, version", [(999, 0), (-1, 0), (wire.METADATA, 99), (wire.PRODUCE, 2)])
+@pytest.mark.parametrize("api, version", [(999, 0), (-1, 0), (METADATA, 99), (PRODUCE, 2)])
 def test_an_unknown_api_or_version_closes_the_connection(healthy, api, version):
     with healthy[1].connect() as connection:
-        connection.send(api, version, b"")
+        connection.send_body(api, version, b"")
         assert connection.is_closed()
 
 
@@ -53,21 +55,21 @@ def test_an_unknown_version_of_apiversions_is_answered_with_what_is_known(health
     with healthy[1].connect() as connection:
         error, apis = connection.api_versions(99)
         assert error == wire.UNSUPPORTED_VERSION
-        assert apis[wire.API_VERSIONS] == (0, 5)
+        assert apis[wire.api_key("ApiVersions")] == (0, 5)
         assert connection.api_versions(0)[0] == wire.NONE, "the connection is still good"
 
 
 def test_a_body_that_ends_early_closes_the_connection(healthy, topic):
     body = wire.string(None) + struct.pack(">hi", -1, 1000) + struct.pack(">i", 1) + wire.string(topic)
     for api, version, data in [
-        (wire.PRODUCE, 7, body),
-        (wire.PRODUCE, 7, body + struct.pack(">i", 2**31 - 1)),
-        (wire.METADATA, 7, struct.pack(">i", 2**31 - 1)),
-        (wire.FETCH, 4, b"\0" * 5),
-        (wire.CREATE_TOPICS, 4, struct.pack(">i", 1 << 30)),
+        (PRODUCE, 7, body),
+        (PRODUCE, 7, body + struct.pack(">i", 2**31 - 1)),
+        (METADATA, 7, struct.pack(">i", 2**31 - 1)),
+        (FETCH, 4, b"\0" * 5),
+        (CREATE_TOPICS, 4, struct.pack(">i", 1 << 30)),
     ]:
         with healthy[1].connect() as connection:
-            connection.send(api, version, data)
+            connection.send_body(api, version, data)
             assert connection.is_closed(), f"api {api}"
 
 
@@ -183,9 +185,7 @@ def test_a_fetch_waits_for_a_record_and_no_longer(healthy, topic):
         empty = reader.fetch(topic, 0, end, wait=0.05)
         assert (empty.error, empty.data) == (wire.NONE, b"")
         reader.socket.settimeout(30)
-        body = struct.pack(">iiiib", -1, 25_000, 1, 1 << 20, 0)
-        part = struct.pack(">iqi", 0, end, 1 << 20)
-        asked = reader.send(wire.FETCH, 4, body + wire.array([wire.string(topic) + wire.array([part])]))
+        asked = reader.send_fetch(topic, 0, end, wait=25)
         assert writer.produce(topic, 0, wire.batch([b"awaited"])).error == wire.NONE
         reader.socket.settimeout(10)
-        reader.receive(asked)
+        assert reader.receive_fetch(asked).data

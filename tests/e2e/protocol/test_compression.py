@@ -1,15 +1,15 @@
 """Batch compression: the topic's codec, rejected batches, and that decompressing large batches does not block
 other clients."""
-import gzip
 import threading
 import time
 
 import confluent_kafka
 import pytest
 
-from support import kafka_wire as wire
-from support.compressed import CODES, compressed_batch, record_of_zeros
+from support.compressed import batch_of_zeros
+from tools.cluster import wire
 
+CODES = {"uncompressed": 0, "gzip": 1, "snappy": 2, "lz4": 3, "zstd": 4}
 ONE_MIB = 1 << 20
 
 
@@ -51,14 +51,14 @@ def test_batches_are_stored_with_the_topics_codec(shared, kind):
 def test_a_record_that_decompresses_beyond_the_limit_is_rejected(shared):
     topic = created(shared, "unpacked-limit", max_decompressed_message_bytes=1000)
     with shared.connect_leader(topic) as connection:
-        small, large = (compressed_batch(gzip.compress(record_of_zeros(size))) for size in (900, 1100))
+        small, large = (batch_of_zeros(size) for size in (900, 1100))
         assert connection.produce(topic, 0, small).error == wire.NONE
         assert connection.produce(topic, 0, large).error == wire.INVALID_RECORD
 
 
 def test_offloaded_decompression_preserves_the_order_of_batches(shared):
     topic = created(shared, "unpacked-in-order")
-    large = compressed_batch(gzip.compress(record_of_zeros(20 * ONE_MIB)))
+    large = batch_of_zeros(20 * ONE_MIB)
     with shared.connect_leader(topic) as connection:
         sent = [connection.send_produce(topic, 0, data)
                 for data in (large, wire.batch([b"small"]), large, wire.batch([b"small"]))]
@@ -71,7 +71,7 @@ def test_decompressing_large_batches_does_not_block_other_clients(shared):
     topic = created(shared, "unpacked-much", partitions=8)
     leader = shared.leads_most(topic)
     led = [index for index, node in shared.leaders(topic).items() if node == leader.node]
-    large = compressed_batch(gzip.compress(record_of_zeros(40 * ONE_MIB), 9))
+    large = batch_of_zeros(40 * ONE_MIB)
     errors = []
 
     def send():

@@ -2,66 +2,33 @@
 
 The expected values are Kafka's responses. GARAMD=kafka runs the test against Kafka's broker.
 """
-import struct
+from tools.cluster import wire
 
-from support import kafka_wire as wire
-
-OFFSET_FOR_LEADER_EPOCH = 23
-DELETE_RECORDS = 21
 TOPIC = "epochs"
 UNKNOWN = (wire.NONE, -1, -1)
 
 
 def end_of(connection, epoch):
-    """OffsetForLeaderEpoch version 3: (error, epoch, end offset)."""
-    part = struct.pack(">iii", 0, -1, epoch)
-    reader = connection.call(OFFSET_FOR_LEADER_EPOCH, 3, struct.pack(">i", -1) + wire.array(
-        [wire.string(TOPIC) + wire.array([part])]))
-    reader.number("i")
-
-    def partition():
-        error, _, found, offset = (reader.number(form) for form in "hiiq")
-        return error, found, offset
-
-    ((_, (result,)),) = reader.array(lambda: (reader.string(), reader.array(partition)))
-    return result
+    """Returns the error, the epoch and its end offset."""
+    topics = [{"topic": TOPIC, "partitions": [{"partition": 0, "leader_epoch": epoch}]}]
+    found = wire.only_partition(connection.call("OffsetForLeaderEpoch", 3, replica_id=-1, topics=topics)["topics"])
+    return found["error_code"], found["leader_epoch"], found["end_offset"]
 
 
 def fetch_after(connection, epoch, offset):
-    """Fetch version 12 by a consumer at `offset` in `epoch`. Returns (error, bytes, diverging epoch)."""
-    part = struct.pack(">iiqiqi", 0, -1, offset, epoch, -1, 1 << 20) + b"\0"
-    body = struct.pack(">iiiibii", -1, 10, 1, 1 << 20, 0, 0, -1)
-    name = bytes([len(TOPIC) + 1]) + TOPIC.encode()
-    reader = connection.call(wire.FETCH, 12, b"\0" + body + b"\2" + name + b"\2" + part + b"\0\1\1\0")
-    reader.take(1 + 4 + 2 + 4 + 1 + len(name) + 1 + 4)
-    error = reader.number("h")
-    reader.take(24)
-    aborted = reader.take(1)[0]
-    assert aborted <= 1
-    reader.take(4)
-    size, shift, byte = 0, 0, 0x80
-    while byte & 0x80:
-        byte = reader.take(1)[0]
-        size |= (byte & 0x7f) << shift
-        shift += 7
-    reader.take(max(size - 1, 0))
-    diverging = None
-    for _ in range(reader.take(1)[0]):
-        tag, _ = reader.take(1)[0], reader.take(1)[0]
-        assert tag == 0
-        diverging = reader.number("i"), reader.number("q")
-        reader.take(1)
-    return error, max(size - 1, 0), diverging
+    """A fetch by a consumer at `offset` in `epoch`. Returns (error, bytes, diverging epoch)."""
+    wanted = {"partition": 0, "fetch_offset": offset, "last_fetched_epoch": epoch, "partition_max_bytes": 1 << 20}
+    found = wire.only_partition(connection.call("Fetch", 12, max_wait_ms=10, min_bytes=1, max_bytes=1 << 20,
+                                                topics=[{"topic": TOPIC, "partitions": [wanted]}])["responses"])
+    assert not found["aborted_transactions"] and not found.keys() & {"current_leader", "snapshot_id"}
+    diverging = found.get("diverging_epoch")
+    return found["error_code"], len(found["records"] or b""), diverging and tuple(diverging.values())
 
 
 def delete_before(connection, offset):
-    part = struct.pack(">iq", 0, offset)
-    reader = connection.call(DELETE_RECORDS, 1, wire.array(
-        [wire.string(TOPIC) + wire.array([part])]) + struct.pack(">i", 10_000))
-    reader.number("i")
-    ((_, ((_, start, error),)),) = reader.array(lambda: (reader.string(), reader.array(
-        lambda: tuple(reader.number(form) for form in "iqh"))))
-    assert (error, start) == (wire.NONE, offset)
+    topics = [{"name": TOPIC, "partitions": [{"partition_index": 0, "offset": offset}]}]
+    found = wire.only_partition(connection.call("DeleteRecords", 1, topics=topics, timeout_ms=10_000)["topics"])
+    assert (found["error_code"], found["low_watermark"]) == (wire.NONE, offset)
 
 
 def write_three(cluster):

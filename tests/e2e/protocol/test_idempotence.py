@@ -2,8 +2,8 @@
 import confluent_kafka
 import kafka
 
-from support import kafka_wire as wire
 from support.cluster import eventually
+from tools.cluster import wire
 
 WAIT = 60
 OUT_OF_ORDER_SEQUENCE, INVALID_PRODUCER_EPOCH = 45, 47

@@ -1,6 +1,6 @@
 """What the cluster tells about itself, also while a broker is down."""
-from support import kafka_wire as wire
 from support.cluster import eventually
+from tools.cluster import wire
 
 NOT_ENOUGH_REPLICAS = 19
 

@@ -5,8 +5,8 @@ import json
 import confluent_kafka
 import pytest
 
-from support import kafka_wire as wire
 from support.cluster import Cluster, eventually
+from tools.cluster import wire
 
 SELECTOR = "org.apache.kafka.common.replica.RackAwareReplicaSelector"
 TOPIC = "nearby"

@@ -1,8 +1,8 @@
 """Requests that Kafka refuses too. GARAMD=kafka checks the expected responses against Kafka."""
 import pytest
 
-from support import kafka_wire as wire, secure
-from support.schema_wire import call
+from support import secure
+from tools.cluster import wire
 
 INVALID_REQUEST, INVALID_TRANSACTION_TIMEOUT, TOKENS_DISABLED, TOKENS_NOT_ALLOWED, INVALID_RECORD = 42, 50, 61, 64, 87
 
@@ -16,7 +16,7 @@ def test_delegation_tokens_are_disabled(make_cluster, has_login):
     error, expiry = (TOKENS_DISABLED, 0) if has_login else (TOKENS_NOT_ALLOWED, -1)
     with cluster[1].connect() as connection:
         for verb in "Create", "Renew", "Expire", "Describe":
-            response = call(connection, f"{verb}DelegationToken", 2)
+            response = connection.call(f"{verb}DelegationToken", 2)
             assert (response["error_code"], response.get("expiry_timestamp_ms", expiry)) == (error, expiry), verb
 
 
@@ -26,12 +26,12 @@ def test_invalid_requests_of_producers(make_cluster):
     cluster.create_topic("orders", 1)
     with cluster[1].connect() as connection:
         def init(name, timeout_ms):
-            return call(connection, "InitProducerId", 4, transactional_id=name,
-                        transaction_timeout_ms=timeout_ms)["error_code"]
+            return connection.call("InitProducerId", 4, transactional_id=name,
+                                   transaction_timeout_ms=timeout_ms)["error_code"]
 
         def produce(records):
-            response = call(connection, "Produce", 9, acks=-1, timeout_ms=10_000,
-                            topic_data=[{"name": "orders", "partition_data": [{"records": records}]}])
+            response = connection.call("Produce", 9, acks=-1, timeout_ms=10_000,
+                                       topic_data=[{"name": "orders", "partition_data": [{"records": records}]}])
             (partition,) = response["responses"][0]["partition_responses"]
             return partition["error_code"], partition["log_start_offset"]
 

@@ -5,7 +5,6 @@ To add a case, write a function with `@abusive`. It gets the broker and a list o
 the test, and returns once it has sent its requests.
 """
 import contextlib
-import gzip
 import multiprocessing
 import os
 import pathlib
@@ -18,12 +17,13 @@ import urllib.request
 
 import pytest
 
-from support import cluster, kafka_wire as wire
-from support.compressed import compressed_batch, record_of_zeros
+from support import cluster
+from support.compressed import batch_of_zeros
+from tools.cluster import wire
+from tools.cluster.ports import HOST, free_ports
 
 MIB = 1 << 20
 SECONDS_MAX = 1.0
-JOIN_GROUP, OFFSET_FETCH, ADD_PARTITIONS_TO_TXN, DESCRIBE_LOG_DIRS, ELECT_LEADERS = 11, 9, 24, 35, 43
 DESCRIPTORS = 400
 MEMORY = 1024 * MIB
 OLD_BATCH = wire.batch([os.urandom(900_000)])
@@ -33,10 +33,6 @@ ABUSIVE = []
 def abusive(function):
     ABUSIVE.append(function)
     return function
-
-
-def names(name, count):
-    return wire.array([wire.string(name)] * count)
 
 
 @abusive
@@ -73,45 +69,46 @@ def idle_connections(broker, held):
 def silent_http_connections(broker, held):
     port = int(broker.settings["garam.http.listener"].rsplit(":")[-1])
     for _ in range(100):
-        held.append(socket.create_connection((cluster.HOST, port), 5))
-    with urllib.request.urlopen(f"http://{cluster.HOST}:{port}/health", timeout=5) as response:
+        held.append(socket.create_connection((HOST, port), 5))
+    with urllib.request.urlopen(f"http://{HOST}:{port}/health", timeout=5) as response:
         assert response.status == 200
 
 
 @abusive
 def a_topic_named_many_times(broker, held):
     held.append(broker.connect(timeout=60))
-    metadata = held[-1].call(wire.METADATA, 7, names("many", 30_000) + b"\0")
-    assert len(metadata.data) < MIB
+    held[-1].send("Metadata", 7, topics=[{"name": "many"}] * 30_000, allow_auto_topic_creation=False)
+    assert len(held[-1].receive_frame()) < MIB
 
 
 @abusive
 def a_long_name_with_many_partitions(broker: cluster.Broker, held: list[wire.Connection]) -> None:
     """Each request has 430 KB, and would need 3 GB if the name were copied for each partition."""
-    topics = wire.array([wire.string("n" * 30_000) + wire.array(struct.pack(">i", i) for i in range(100_000))])
-    for api, body in ((ADD_PARTITIONS_TO_TXN, wire.string("id") + struct.pack(">qh", 0, 0) + topics),
-                      (ELECT_LEADERS, b"\0" + topics + struct.pack(">i", 1000)),
-                      (OFFSET_FETCH, wire.string("group") + topics),
-                      (DESCRIBE_LOG_DIRS, topics)):
+    name, indexes = "n" * 30_000, range(100_000)
+    for api, fields in (("AddPartitionsToTxn", {"v3_and_below_transactional_id": "id",
+                                                "v3_and_below_topics": [{"name": name, "partitions": indexes}]}),
+                        ("ElectLeaders", {"topic_partitions": [{"topic": name, "partitions": indexes}],
+                                          "timeout_ms": 1000}),
+                        ("OffsetFetch", {"group_id": "group",
+                                         "topics": [{"name": name, "partition_indexes": indexes}]}),
+                        ("DescribeLogDirs", {"topics": [{"topic": name, "partitions": indexes}]})):
         held.append(broker.connect(timeout=60))
-        held[-1].send(api, 1, body)
+        held[-1].send(api, 1, **fields)
         assert held[-1].is_closed()
 
 
 @abusive
 def unread_responses(broker, held):
-    partition = struct.pack(">iqi", 0, 0, 50 * MIB)
-    body = struct.pack(">iiiib", -1, 500, 1, 50 * MIB, 0)
     for _ in range(20):
         held.append(broker.connect())
-        held[-1].send(wire.FETCH, 4, body + wire.array([wire.string("old") + wire.array([partition])]))
+        held[-1].send_fetch("old", 0, 0, size_max=50 * MIB)
 
 
 @abusive
 def highly_compressed_batches(broker, held):
     """Each batch has 100 KB and decompresses to 100 MiB."""
     held.append(broker.connect(timeout=60))
-    batch = compressed_batch(gzip.compress(record_of_zeros(100 * MIB), 9))
+    batch = batch_of_zeros(100 * MIB)
     sent = [held[-1].send_produce("old", 0, batch, timeout=60) for _ in range(5)]
     for correlation in sent:
         held[-1].receive_produce(correlation)
@@ -119,12 +116,11 @@ def highly_compressed_batches(broker, held):
 
 @abusive
 def groups_with_much_metadata(broker, held):
-    metadata = bytes(20 * MIB)
-    protocol = wire.string("range") + struct.pack(">i", len(metadata)) + metadata
+    protocols = [{"name": "range", "metadata": bytes(20 * MIB)}]
     for number in range(10):
         held.append(broker.connect(timeout=60))
-        body = wire.string(f"group-{number}") + struct.pack(">ii", 1_800_000, 1_800_000) + wire.string("")
-        held[-1].send(JOIN_GROUP, 2, body + wire.string("consumer") + wire.array([protocol]))
+        held[-1].send("JoinGroup", 2, group_id=f"group-{number}", session_timeout_ms=1_800_000,
+                      rebalance_timeout_ms=1_800_000, protocol_type="consumer", protocols=protocols)
 
 
 class Client:
@@ -179,7 +175,7 @@ def small(tmp_path_factory):
     """One broker with low resource limits, a topic with many partitions, and a topic with old records."""
     made = cluster.Cluster(tmp_path_factory.mktemp("small"), 1, {
         "garam.memory.budget.bytes": 64 * MIB, "log.segment.bytes": MIB,
-        "garam.http.listener": f"{cluster.HOST}:{cluster.free_ports(1)[0]}"})
+        "garam.http.listener": f"{HOST}:{free_ports(1)[0]}"})
     try:
         made.start()
         made.create_topic("many", 100)

@@ -6,8 +6,9 @@ import kafka
 import pytest
 
 from support import garam_tools, kafka_tools, ledger
-from support.cluster import HOST, eventually, free_ports
+from support.cluster import eventually
 from support.writer import Writers
+from tools.cluster.ports import HOST, free_ports
 
 PARTITIONS = 6
 CLIENTS = ["librdkafka", "kafka-python"]

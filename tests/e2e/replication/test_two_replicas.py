@@ -8,13 +8,15 @@ import typing
 
 import pytest
 
-from support import garam_tools, kafka_tools, kafka_wire as wire, ledger
+from support import garam_tools, kafka_tools, ledger
 from support.admin_client import alter
-from support.cluster import HOST, PATIENCE, Broker, Cluster, eventually, free_ports
+from support.cluster import PATIENCE, Broker, Cluster, eventually
 from support.failover import terminate
 from support.layouts import with_controllers
 from support.two_replicas import await_members, create, produce, stored, wait_leader
 from support.writer import Writers
+from tools.cluster import wire
+from tools.cluster.ports import HOST, free_ports
 
 CLIENT = "reconnecting"  # librdkafka.
 RATE = round(600 / PATIENCE)  # Records per second, over all partitions of a topic.

@@ -3,10 +3,10 @@ import dataclasses
 
 import pytest
 
-from support import kafka_wire as wire, secure
+from support import secure
 from support.cluster import Cluster, eventually
 from support.kafka_broker import IS_KAFKA
-from support.schema_wire import call, schema_of
+from tools.cluster import wire
 
 UNKNOWN_TOPIC, UNKNOWN_MEMBER_ID, NO_SUCH_PRODUCER, GROUP_ID_NOT_FOUND, TRANSACTIONAL_ID_NOT_FOUND = 3, 25, 49, 69, 105
 LOG_DIR_NOT_FOUND, ELECTION_NOT_NEEDED, NO_REASSIGNMENT, RESOURCE_NOT_FOUND, BROKER_NOT_REGISTERED = 57, 84, 85, 91, 102
@@ -261,7 +261,7 @@ def create_topic(security, name):
     """Returns its id."""
     security.cluster.create_topic(name, 1)
     with security.connect(secure.ADMIN) as connection:
-        return call(connection, "Metadata", 12, topics=[{"name": name}])["topics"][0]["topic_id"]
+        return connection.call("Metadata", 12, topics=[{"name": name}])["topics"][0]["topic_id"]
 
 
 def grant(security, user, right):
@@ -272,13 +272,13 @@ def grant(security, user, right):
                              "resource_type_filter": secure.RESOURCE_TYPES[right.resource],
                              "operation": secure.OPERATIONS[right.operation]}
     with security.connect(secure.ADMIN) as connection:
-        eventually(lambda: call(connection, "DescribeAcls", 2, **listed)["resources"], what="the new ACL")
+        eventually(lambda: connection.call("DescribeAcls", 2, **listed)["resources"], what="the new ACL")
 
 
 def settled_call(connection, api, version, /, **fields):
     """Repeats the request while a coordinator is loading."""
     def response():
-        got = call(connection, api, version, **fields)
+        got = connection.call(api, version, **fields)
         return None if errors_in(got) & COORDINATOR_NOT_READY else got
 
     return eventually(response, what=f"a coordinator for {api}")
@@ -304,9 +304,9 @@ def test_outcome(security, name):
 @pytest.mark.garam_only  # Kafka has more APIs.
 def test_every_api_has_a_case(security):
     with security.connect(secure.ADMIN) as connection:
-        offered = call(connection, "ApiVersions", 3, client_software_name="garam", client_software_version="1")
-    covered = {schema_of(case.api).key for case in NAMED_CASES.values()}
-    covered |= {secure.SASL_HANDSHAKE, secure.SASL_AUTHENTICATE}  # In test_logins.py.
+        offered = connection.call("ApiVersions", 3, client_software_name="garam", client_software_version="1")
+    covered = {wire.api_key(case.api) for case in NAMED_CASES.values()}
+    covered |= {wire.api_key("SaslHandshake"), wire.api_key("SaslAuthenticate")}  # In test_logins.py.
     covered |= {38, 39, 40, 41}  # Delegation tokens, in test_refusals.py.
     assert {api["api_key"] for api in offered["api_keys"]} == covered
 
@@ -334,7 +334,7 @@ def test_lists_have_only_the_resources_that_the_user_may_describe(security):
         read_and_describe = 1 << secure.OPERATIONS["Read"] | 1 << secure.OPERATIONS["Describe"]
         assert listed("Metadata", 12, "topics", "topic_authorized_operations", topics=None,
                       include_topic_authorized_operations=True) == [read_and_describe]
-        described = call(connection, "DescribeCluster", 1, include_cluster_authorized_operations=True)
+        described = connection.call("DescribeCluster", 1, include_cluster_authorized_operations=True)
         assert described["cluster_authorized_operations"] == 0
 
 
@@ -360,11 +360,11 @@ def test_a_removed_acl_reaches_an_open_fetch_session(security):
     create_topic(security, "revoked")
     grant(security, "revoked", topic("Read"))
     with security.connect("revoked") as connection:
-        first = call(connection, "Fetch", 12, session_epoch=0, topics=[{"topic": "revoked", "partitions": FETCHED}])
+        first = connection.call("Fetch", 12, session_epoch=0, topics=[{"topic": "revoked", "partitions": FETCHED}])
         assert first["session_id"] and not errors_in(first)
         security.remove_acl("revoked", "Read", "topic", "revoked")
         eventually(lambda: connection.metadata(["revoked"]).topics["revoked"].error, what="the removal of the ACL")
-        second = call(connection, "Fetch", 12, session_id=first["session_id"], session_epoch=1)
+        second = connection.call("Fetch", 12, session_id=first["session_id"], session_epoch=1)
     assert errors_in(second) == {DENIALS["topic"]}
 
 
@@ -377,9 +377,9 @@ def test_a_share_session_and_share_offsets_need_the_right_on_the_topic(security)
     grant(security, "sharer", group("Read"))
     grant(security, "sharer", group("Delete"))
     with security.connect("sharer") as connection:
-        assert not errors_in(call(connection, "ShareFetch", 2, **member | {"topics": []}))
-        assert errors_in(call(connection, "ShareAcknowledge", 2, share_session_epoch=1, **member)) == {AS_TOPIC}
-        listed = call(connection, "DescribeShareGroupOffsets", 1, groups=[{"group_id": "sharer", "topics": None}])
+        assert not errors_in(connection.call("ShareFetch", 2, **member | {"topics": []}))
+        assert errors_in(connection.call("ShareAcknowledge", 2, share_session_epoch=1, **member)) == {AS_TOPIC}
+        listed = connection.call("DescribeShareGroupOffsets", 1, groups=[{"group_id": "sharer", "topics": None}])
         assert listed["groups"][0]["topics"] == []
-        deleted = call(connection, "DeleteShareGroupOffsets", 0, group_id="sharer", topics=[{"topic_name": "sharer"}])
+        deleted = connection.call("DeleteShareGroupOffsets", 0, group_id="sharer", topics=[{"topic_name": "sharer"}])
         assert errors_in(deleted) == {AS_TOPIC}

@@ -7,9 +7,10 @@ import subprocess
 import pytest
 
 from support import garam_tools, prometheus, secure
-from support.cluster import HOST, PATIENCE, eventually, free_ports
+from support.cluster import PATIENCE, eventually
 from support.paths import ROOT
 from support.secure_http import basic, call, port_of
+from tools.cluster.ports import HOST, free_ports
 
 DEPLOY = ROOT / "deploy"
 READS = ["/metrics", "/metrics/cluster", "/admin/brokers/1"]

@@ -5,9 +5,10 @@ import struct
 
 import pytest
 
-from support import kafka_wire as wire, secure
-from support.cluster import HOST, eventually
-from support.schema_wire import call
+from support import secure
+from support.cluster import eventually
+from tools.cluster import wire
+from tools.cluster.ports import HOST
 
 SASL_AUTHENTICATION_FAILED = 58
 BROKER_CONFIGS = 4
@@ -125,8 +126,8 @@ def test_a_changed_key_store_is_reloaded_unless_it_is_invalid(make_cluster):
 def set_listener_key(security, key, value):
     config = {"name": f"listener.name.{security.protocol.lower()}.{key}", "value": str(value)}
     with security.connect(secure.ADMIN) as connection:
-        response = call(connection, "IncrementalAlterConfigs", 1,
-                        resources=[{"resource_type": BROKER_CONFIGS, "resource_name": "1", "configs": [config]}])
+        response = connection.call("IncrementalAlterConfigs", 1, resources=[
+            {"resource_type": BROKER_CONFIGS, "resource_name": "1", "configs": [config]}])
     assert response["responses"][0]["error_code"] == 0
 
 

@@ -8,12 +8,13 @@ import ssl
 
 import pytest
 
-from support import kafka_wire as wire, secure
+from support import secure
 from support.cluster import PATIENCE, await_line, eventually
 from support.layouts import with_controllers, with_zookeeper
 from support.peers import GRPC_PREFACE, response_to
-from support.ports import HOST, free_ports
 from support.releases import broker_of
+from tools.cluster import wire
+from tools.cluster.ports import HOST, free_ports
 
 AUTHENTICATING = ("mTLS", "SASL_PLAINTEXT", "SASL_SSL")
 PROTOCOLS = ("PLAINTEXT", "SSL", *AUTHENTICATING)

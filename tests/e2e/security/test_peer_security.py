@@ -8,8 +8,8 @@ from support import ledger, secure
 from support.cluster import PATIENCE, await_line, eventually
 from support.layouts import with_controllers
 from support.peers import GRPC_PREFACE, control_port, response_to, use_tls_controller_listener
-from support.ports import free_ports
 from support.writer import Writers
+from tools.cluster.ports import free_ports
 
 TOPIC = "orders"
 PARTITIONS = 6

@@ -1,10 +1,12 @@
 """Certificate revocation lists on client listeners, on the HTTP listener and between nodes."""
 import pytest
 
-from support import kafka_wire as wire, secure
-from support.cluster import HOST, PATIENCE, await_line, eventually, free_ports
+from support import secure
+from support.cluster import PATIENCE, await_line, eventually
 from support.peers import use_tls_controller_listener
 from support.secure_http import call
+from tools.cluster import wire
+from tools.cluster.ports import HOST, free_ports
 
 pytestmark = pytest.mark.garam_only
 KEY = "garam.ssl.crl.location"

@@ -13,6 +13,7 @@ import pytest
 from support import garam_tools, kafka_tools, secure, share_wire
 from support.cluster import PATIENCE, Cluster, eventually
 from support.parity import run_both
+from tools.cluster import properties
 
 WAIT = 30
 
@@ -282,7 +283,7 @@ def test_a_denial_prints_as_in_kafkas_commands(security, tmp_path, line):
 def test_a_cluster_begins_with_the_users_of_add_scram(make_cluster):
     security = secure.configure(make_cluster(1))
     broker = security.cluster[1]
-    broker.config.write_text("".join(f"{key}={value}\n" for key, value in broker.settings.items()))
+    properties.write(broker.config, broker.settings)
     run("kafka-storage", "format", "-t", "4L6g3nShT-eMCtK--X86sw", "-c", broker.config,
         "--add-scram", "SCRAM-SHA-512=[name=first,password=first-secret]")
     security.cluster.start()

@@ -1,8 +1,10 @@
 """A broker that is configured by the security variables of the Apache, Confluent and Bitnami images."""
 import pytest
 
-from support import kafka_wire as wire, secure
-from support.cluster import HOST, eventually
+from support import secure
+from support.cluster import eventually
+from tools.cluster import wire
+from tools.cluster.ports import HOST
 
 
 def prepare(make_cluster, protocol):
@@ -90,10 +92,11 @@ def test_a_key_store_is_replaced_by_alter_configs(make_cluster):
     renewed = security.authority.issue("renewed", "/CN=broker", ("DNS:localhost", f"IP:{HOST}", "DNS:renewed"))
 
     def alter(user):
-        config = wire.string("listener.name.sasl_ssl.ssl.keystore.location") + b"\0" + wire.string(str(renewed.pem))
-        with security.connect(user) as connection:  # IncrementalAlterConfigs of broker 1.
-            reader = connection.call(44, 0, wire.array([b"\4" + wire.string("1") + wire.array([config])]) + b"\0")
-        return (reader.number("i"), reader.number("i"), reader.number("h"))[2]
+        config = {"name": "listener.name.sasl_ssl.ssl.keystore.location", "value": str(renewed.pem)}
+        broker_1 = {"resource_type": 4, "resource_name": "1", "configs": [config]}
+        with security.connect(user) as connection:
+            (result,) = connection.call("IncrementalAlterConfigs", 0, resources=[broker_1])["responses"]
+        return result["error_code"]
 
     def is_renewed():
         with security.connect(None) as connection:

@@ -9,13 +9,13 @@ from collections.abc import Iterator
 
 import pytest
 
-from support import kafka_wire as wire, share_wire as share
-from support.cluster import HOST, Cluster, eventually
+from support import share_wire as share
+from support.cluster import Cluster, eventually
 from support.kafka_broker import IS_KAFKA
-from support.ports import free_ports
-from support.schema_wire import call
 from support.share_queue import KeyAndValue, Queue
 from support.share_wire import ACCEPT, NONE, REJECT, RELEASE, WAIT
+from tools.cluster import wire
+from tools.cluster.ports import HOST, free_ports
 
 COPY = {"errors.deadletterqueue.copy.record.enable": "true"}
 REJECTED, EXHAUSTED = b"Offset rejected by client.", b"Offset delivery count exceeded the threshold."
@@ -33,7 +33,7 @@ def shared(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
 
 def set_config(cluster: Cluster, kind: int, name: str, key: str, value: str) -> None:
     with cluster.running()[0].connect() as connection:
-        (result,) = call(connection, "IncrementalAlterConfigs", 1, resources=[{
+        (result,) = connection.call("IncrementalAlterConfigs", 1, resources=[{
             "resource_type": kind, "resource_name": name,
             "configs": [{"name": key, "config_operation": share.SET, "value": value}]}])["responses"]
     assert result["error_code"] == NONE, result
@@ -198,7 +198,7 @@ def test_a_waiting_record_that_is_deleted_still_gets_its_letter(healthy: Cluster
     queue.produce([(None, b"kept")])
     queue.deliver([(0, 2, REJECT)])
     with healthy.connect_leader(queue.topic) as connection:
-        (result,) = call(connection, "DeleteRecords", 2, timeout_ms=10_000, topics=[
+        (result,) = connection.call("DeleteRecords", 2, timeout_ms=10_000, topics=[
             {"name": queue.topic, "partitions": [{"partition_index": 0, "offset": 2}]}])["topics"]
     assert result["partitions"][0]["low_watermark"] == 2
     queue.create_letter_topic()

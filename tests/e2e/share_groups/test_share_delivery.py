@@ -9,14 +9,14 @@ from collections.abc import Iterator
 
 import pytest
 
-from support import kafka_wire as wire, share_wire as share
+from support import share_wire as share
 from support.cluster import Cluster, eventually, lasting
 from support.compaction import TOPIC as COMPACTED, Writer
 from support.kafka_broker import IS_KAFKA
-from support.schema_wire import Codec, call, schema_of
 from support.share_wire import (ACCEPT, CLOSE, GAP, INVALID_RECORD_STATE, NONE, NOT_LEADER_OR_FOLLOWER, RECORD_LIMIT,
                                 REJECT, RELEASE, RENEW, SHARE_SESSION_NOT_FOUND, WAIT, Fetched, Session, ShareConsumer)
 from support.transactional_producer import NEW_EPOCHS, Producer
+from tools.cluster import wire
 
 NAMES = (f"queue-{number}" for number in itertools.count())
 
@@ -194,11 +194,9 @@ def test_closing_a_session_releases_the_records_that_it_does_not_acknowledge(que
 
 
 def send_waiting_fetch(session: Session) -> None:
-    schema = schema_of("ShareFetch")
-    codec = Codec(schema.message("request"), 2)
-    session.connection.send(schema.key, 2, b"\0" + codec.write_struct(codec.message.root, {
-        "group_id": session.group, "member_id": session.member, "share_session_epoch": session.epoch,
-        "max_wait_ms": 600_000, "min_bytes": 1, "max_records": 1, "batch_size": 1}))
+    session.connection.send("ShareFetch", 2, group_id=session.group, member_id=session.member,
+                            share_session_epoch=session.epoch, max_wait_ms=600_000, min_bytes=1, max_records=1,
+                            batch_size=1)
 
 
 @pytest.mark.parametrize("requests", [0, *(pytest.param(count, marks=pytest.mark.garam_only) for count in (1, 2))])
@@ -256,8 +254,8 @@ def test_the_start_follows_deleted_records(queue: Queue) -> None:
     a = queue.create(4, 4, 4)
     assert queue.receive(a, max_records=1) == [(0, 3, 1)]
     with queue.cluster.connect_leader(queue.name) as connection:
-        call(connection, "DeleteRecords", 2, timeout_ms=10_000,
-             topics=[{"name": queue.name, "partitions": [{"partition_index": 0, "offset": 6}]}])
+        connection.call("DeleteRecords", 2, timeout_ms=10_000,
+                        topics=[{"name": queue.name, "partitions": [{"partition_index": 0, "offset": 6}]}])
     first = 4 if IS_KAFKA else 6  # Kafka also delivers the deleted records of a batch.
     assert a.receive(queue.name).counts == dict.fromkeys(range(first, 12), 1)
     queue.acknowledge(a, (0, 3, RELEASE), (first, 11, ACCEPT))
@@ -296,8 +294,8 @@ def test_a_reset_reaches_a_window_that_is_in_memory(queue: Queue) -> None:
 
 def set_fetch_quota(cluster: Cluster, bytes_per_second: int | None) -> None:
     with cluster.running()[0].connect() as connection:
-        call(connection, "AlterClientQuotas", 1, entries=[{
-            "entity": [{"entity_type": "client-id", "entity_name": "garam-e2e"}],
+        connection.call("AlterClientQuotas", 1, entries=[{
+            "entity": [{"entity_type": "client-id", "entity_name": wire.CLIENT_ID}],
             "ops": [{"key": "consumer_byte_rate", "value": bytes_per_second or 0, "remove": not bytes_per_second}]}])
 
 
@@ -346,7 +344,7 @@ def test_a_new_leader_delivers_the_records_that_were_not_acknowledged(queue: Que
         queue.await_offsets(8, 0)
         # The Java share consumer stays with the old leader for as long as that is listed.
         with queue.cluster.connect_leader(queue.name) as java:
-            call(java, "ApiVersions", 3, client_software_name="apache-kafka-java", client_software_version="4.4.0")
+            java.call("ApiVersions", 3, client_software_name="apache-kafka-java", client_software_version="4.4.0")
             assert leader.node not in java.metadata([queue.name]).brokers
     finally:
         leader.start()

@@ -11,11 +11,12 @@ from collections.abc import Iterator
 
 import pytest
 
-from support import kafka_wire as wire, share_wire as share
+from support import share_wire as share
 from support.cluster import Cluster, eventually
-from support.schema_wire import call
 from support.share_wire import (ACCEPT, GROUP_ID_NOT_FOUND, NONE, UNKNOWN_MEMBER_ID, UNKNOWN_TOPIC_OR_PARTITION, WAIT,
-                                Message, ShareConsumer)
+                                ShareConsumer)
+from tools.cluster import wire
+from tools.cluster.wire import Message
 
 INCONSISTENT_GROUP_PROTOCOL = 23
 SETTINGS = share.FAST_SETTINGS | {"group.share.min.session.timeout.ms": 500}
@@ -121,11 +122,11 @@ def test_a_new_partition_starts_at_zero_and_a_deleted_topic_has_no_offsets(healt
     healthy.create_topic("growing", 1)
     member = join(healthy, group, "growing")
     with healthy[1].connect() as connection:
-        call(connection, "CreatePartitions", 3, topics=[{"name": "growing", "count": 2, "assignments": None}],
-             timeout_ms=10_000)
+        connection.call("CreatePartitions", 3, topics=[{"name": "growing", "count": 2, "assignments": None}],
+                        timeout_ms=10_000)
         eventually(lambda: member.heartbeat() and member.assignment == {"growing": [0, 1]}, WAIT)
         await_offsets(healthy, group, {("growing", 0): (-1, -1), ("growing", 1): (0, 0)})
-        call(connection, "DeleteTopics", 5, topic_names=["growing"], timeout_ms=10_000)
+        connection.call("DeleteTopics", 5, topic_names=["growing"], timeout_ms=10_000)
     eventually(lambda: member.heartbeat() and member.assignment == {}, WAIT)
     await_offsets(healthy, group, {})
 

@@ -8,15 +8,16 @@ from collections.abc import Callable, Iterator
 
 import pytest
 
-from support import kafka_wire as wire, share_wire as share
+from support import share_wire as share
 from support.cluster import Cluster, eventually
 from support.kafka_broker import IS_KAFKA
-from support.schema_wire import call
 from support.share_wire import (ACCEPT, CLOSE, FENCED_MEMBER_EPOCH, GAP, GROUP_ID_NOT_FOUND, GROUP_MAX_SIZE_REACHED,
                                 INVALID_GROUP_ID, INVALID_RECORD_STATE, INVALID_REQUEST, INVALID_SHARE_SESSION_EPOCH,
                                 NON_EMPTY_GROUP, NONE, OPEN, RELEASE, RENEW, SHARE_SESSION_LIMIT_REACHED,
                                 SHARE_SESSION_NOT_FOUND, UNKNOWN_MEMBER_ID, UNKNOWN_TOPIC_ID,
-                                UNKNOWN_TOPIC_OR_PARTITION, UNSUPPORTED_VERSION, WAIT, Acknowledgement, Message)
+                                UNKNOWN_TOPIC_OR_PARTITION, UNSUPPORTED_VERSION, WAIT, Acknowledgement)
+from tools.cluster import wire
+from tools.cluster.wire import Message
 
 TOPIC, UNKNOWN_ID = "jobs", b"unknown-topic-id"
 MEMBERS_MAX, SESSIONS_MAX = 2, 8
@@ -304,7 +305,7 @@ DELETE_OFFSETS: Table = {
 
 def find_share_coordinator(member: Member, key: str, version: int = 6) -> Message:
     with member.cluster[1].connect() as connection:
-        return dict(call(connection, "FindCoordinator", version, key_type=2, coordinator_keys=[key]))
+        return dict(connection.call("FindCoordinator", version, key_type=2, coordinator_keys=[key]))
 
 
 OTHER_APIS: Table = {
@@ -364,7 +365,7 @@ def test_the_number_of_sessions_is_limited(member: Member) -> None:
 def set_share_version(member: Member, level: int) -> None:
     with member.cluster[1].connect() as connection:
         update = {"feature": "share.version", "max_version_level": level, "upgrade_type": 1 if level else 2}
-        assert errors_in(call(connection, "UpdateFeatures", 2, timeout_ms=10_000, feature_updates=[update])) == []
+        assert errors_in(connection.call("UpdateFeatures", 2, timeout_ms=10_000, feature_updates=[update])) == []
     eventually(lambda: (errors_in(member.describe()) == whole(UNSUPPORTED_VERSION)) == (level == 0), WAIT)
 
 

@@ -8,7 +8,6 @@ from support import share_wire as share, two_replicas
 from support.cluster import eventually
 from support.majority_loss import garam, recover
 from support.releases import broker_of, enable_share_groups
-from support.schema_wire import call
 from support.share_wire import ACCEPT, NONE, RELEASE, WAIT
 
 pytestmark = pytest.mark.garam_only
@@ -163,9 +162,9 @@ def test_a_fetch_waits_on_a_read_only_partition(make_cluster):
 def test_a_read_only_partition_does_not_end_the_locks_of_another(make_cluster):
     cluster = make_cluster(5, SETTINGS | {"offsets.topic.replication.factor": 5}).start()
     with cluster[1].connect() as connection:
-        call(connection, "CreateTopics", 5, timeout_ms=WAIT * 1000, topics=[
+        connection.call("CreateTopics", 5, timeout_ms=WAIT * 1000, topics=[
             {"name": name, "num_partitions": -1, "replication_factor": -1,
-             "assignments": [{"partition_index": 0, "broker_ids": nodes}]}
+                        "assignments": [{"partition_index": 0, "broker_ids": nodes}]}
             for name, nodes in (("jobs", [1]), ("stuck", [1, 4, 5]))])
     share.produce(cluster, "jobs", 5)
     share.produce(cluster, "stuck", 1)

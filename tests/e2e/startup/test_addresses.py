@@ -8,7 +8,8 @@ import pytest
 from confluent_kafka.admin import AdminClient
 
 from support import kcat
-from support.cluster import HOST, PATIENCE, eventually, free_ports
+from support.cluster import PATIENCE, eventually
+from tools.cluster.ports import HOST, free_ports
 
 LISTENS = "0A"  # The state in /proc/net/tcp.
 

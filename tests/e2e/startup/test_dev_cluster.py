@@ -13,17 +13,18 @@ import urllib.request
 
 import pytest
 
-from support import kafka_wire as wire, kcat
-from support.cluster import HOST, PATIENCE, eventually
+from support import kcat
+from support.cluster import PATIENCE, eventually
 from support.paths import ROOT
-from support.ports import is_free, own_block
+from tools.cluster import wire
+from tools.cluster.ports import HOST, is_free, own_block
 
 CONTROL = 10000
 
 
 def free_port(count=4):
     """From the start of the block, which then also holds the HTTP ports, 552 above."""
-    for port in own_block()[:400:count]:
+    for port in own_block().ports[:400:count]:
         if all(is_free(port + i) and is_free(port + CONTROL + i) for i in range(count)):
             return port
     raise AssertionError("no free ports")

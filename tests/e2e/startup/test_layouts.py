@@ -3,11 +3,12 @@ import re
 
 import pytest
 
-from support import garam_tools, kafka_wire as wire, kcat, secure
+from support import garam_tools, kcat, secure
 from support.cluster import await_line, eventually
 from support.layouts import health, with_controllers, with_zookeeper
-from support.ports import HOST, free_ports
 from support.zookeeper import ZooKeeper
+from tools.cluster import properties, wire
+from tools.cluster.ports import HOST, free_ports
 
 
 @pytest.fixture(scope="module")
@@ -33,7 +34,7 @@ def test_a_zookeeper_layout_with_leftover_voters_gets_its_first_scram_users(make
     security = secure.configure(make_cluster(1), mechanisms=("SCRAM-SHA-256",))
     broker = with_zookeeper(security.cluster, f"{HOST}:{free_ports(1)[0]}")[1]
     file = tmp_path / "server.properties"
-    file.write_text("".join(f"{key}={value}\n" for key, value in broker.settings.items()))
+    properties.write(file, broker.settings)
     assert garam_tools.run_words("kafka-storage", ["format", "-c", str(file), "-t", "MkU3OEVBNTcwNTJENDM2Qg",
                                                    "--add-scram", "SCRAM-SHA-256=[name=bob,password=two]"]).code == 0
     broker.settings.update({"controller.quorum.voters": f"1@{HOST}:{broker.port}",
@@ -166,7 +167,7 @@ def test_kafka_storage_formats_a_dynamic_quorum(make_cluster, way):
     options = ({4: ["--standalone"]} if way == "standalone"
                else {node.node: ["--initial-controllers", listed] for node in controllers})
     for node in cluster.brokers.values():
-        node.config.write_text("".join(f"{key}={value}\n" for key, value in node.settings.items()))
+        properties.write(node.config, node.settings)
         words = ["format", "-t", "the-id", "-c", str(node.config)]
         assert garam_tools.run_words(
             "kafka-storage", words + options.get(node.node, ["--no-initial-controllers"])).code == 0

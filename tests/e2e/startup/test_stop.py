@@ -1,10 +1,9 @@
 """A broker that gets SIGTERM closes its logs in time, whatever other brokers and clients do."""
 import signal
-import struct
 import time
 
-from support import kafka_wire as wire
 from support.cluster import PATIENCE
+from tools.cluster import wire
 
 # `docker stop` kills after ten seconds.
 SECONDS_MAX = 8.0
@@ -44,13 +43,11 @@ def test_clients_that_do_not_read_do_not_block_shutdown(three):
         batch = wire.batch([b"." * 500_000])
         for _ in range(16):
             assert connection.produce("unread", 0, batch).error == wire.NONE
-    everything = struct.pack(">iiiib", -1, 500, 1, 50 << 20, 0) + wire.array(
-        [wire.string("unread") + wire.array([struct.pack(">iqi", 0, 0, 50 << 20)])])
     not_reading = [leader.connect() for _ in range(10)]
     try:
         for connection in not_reading:
             for _ in range(20):
-                connection.send(wire.FETCH, 4, everything)
+                connection.send_fetch("unread", 0, 0, size_max=50 << 20)
         stop_in_time(leader)
     finally:
         for connection in not_reading:

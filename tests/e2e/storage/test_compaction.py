@@ -10,9 +10,9 @@ import confluent_kafka
 import confluent_kafka.admin
 import pytest
 
-from support import kafka_wire as wire
 from support.cluster import eventually
 from support.compaction import SEGMENT, TOPIC, Writer
+from tools.cluster import wire
 
 INVALID_RECORD = 87
 

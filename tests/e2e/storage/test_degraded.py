@@ -5,10 +5,12 @@ import os
 
 import pytest
 
-from support import garam_tools, kafka_tools, kafka_wire as wire
-from support.cluster import HOST, eventually, free_ports
+from support import garam_tools, kafka_tools
+from support.cluster import eventually
 from support.small_disks import give_small_disk, little_space
 from support.syscalls import delayed_syncs
+from tools.cluster import wire
+from tools.cluster.ports import HOST, free_ports
 
 TOPIC = "t"
 PARTITIONS = 18  # More than a broker has threads for its disk.

@@ -1,8 +1,9 @@
 """Brokers whose disks have rotted while they were down, or fail and stall under them."""
 import pytest
 
-from support import kafka_wire as wire, syscalls
+from support import syscalls
 from support.cluster import eventually
+from tools.cluster import wire
 
 TOPIC = "rotten"
 PARTITIONS = 3

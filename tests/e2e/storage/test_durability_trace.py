@@ -7,8 +7,9 @@ import uuid
 
 import pytest
 
-from support import kafka_wire as wire, syscalls
-from support.cluster import HOST
+from support import syscalls
+from tools.cluster import wire
+from tools.cluster.ports import HOST
 
 MAJORITY = 2  # Of three.
 # How long a sync takes at least. On a quick disk it would be done in time even if nobody waited.

@@ -1,10 +1,10 @@
 """The append journal (docs/design/storage.md#the-append-journal) in a real broker."""
 import pytest
 
-from support import kafka_wire as wire
 from support.cluster import PATIENCE
 from support.releases import RELEASES_0_1, RELEASES_SINCE_0_2, broker_of
 from support.two_replicas import produce, stored
+from tools.cluster import wire
 
 TOPIC = "journaled"
 

@@ -5,8 +5,9 @@ import json
 import confluent_kafka
 import pytest
 
-from support import kafka_tools, kafka_wire as wire
+from support import kafka_tools
 from support.cluster import eventually
+from tools.cluster import wire
 
 SEGMENT = 1 << 20
 VALUE = b"." * 200_000

@@ -5,9 +5,9 @@ import confluent_kafka
 import pytest
 from confluent_kafka import KafkaError, TopicPartition
 
-from support import kafka_wire as wire
 from support.admin_client import admin_call, alter
 from support.cluster import eventually
+from tools.cluster import wire
 
 SEGMENT = 1 << 20
 VALUE = b"." * 200_000

@@ -6,15 +6,15 @@ Everything started is ended by `close`.
 """
 import os
 import pathlib
-import shutil
 import signal
-import subprocess
 import time
 import urllib.error
 import urllib.request
 
-from support import kafka_broker, kafka_wire as wire
-from support.ports import HOST, free_ports
+from support import kafka_broker
+from tools.cluster import properties, readiness, wire
+from tools.cluster.broker import BrokerProcess, address_settings, stop_all, voter_list
+from tools.cluster.ports import HOST, free_ports
 
 # How much longer everything may take: set for brokers built with a sanitizer.
 PATIENCE = float(os.environ.get("GARAM_E2E_PATIENCE", "1"))
@@ -65,55 +65,30 @@ def default_settings() -> dict[str, str]:
     return {"garam.shards": shards} if shards else {}
 
 
-class Broker:
-    """One broker: its files, its process, its port."""
+class Broker(BrokerProcess):
+    """One broker: its settings, its program and its port."""
 
     def __init__(self, folder, node, port, settings):
-        self.node = node
+        super().__init__(folder, node)
         self.host = HOST
         self.port = port
-        self.data = folder / f"broker-{node}"
-        self.config = folder / f"broker-{node}.properties"
-        self.log = folder / f"broker-{node}.log"
         self.settings = settings
         self.program = None  # Another one than GARAMD.
         self.enter = []      # What comes before its command.
         self.runner = []     # A program that runs the broker in its own process, such as valgrind.
-        self.process = None
         self.start_session = None  # In a secured cluster, logs a new connection in (secure.py).
 
     def start(self, **overrides):
-        lines = {**default_settings(), **self.settings, **overrides}
-        self.config.write_text("".join(f"{key}={value}\n" for key, value in lines.items()))
+        properties.write(self.config, {**default_settings(), **self.settings, **overrides})
         command = (kafka_broker.command(self) if os.environ.get("GARAMD") == "kafka"
                    else [self.program or program(), "--config", str(self.config)])
         # setpriv: if the test run itself is killed, its brokers go with it.
-        command = [*self.enter, "setpriv", "--pdeathsig", "KILL", *self.runner, *command]
-        with open(self.log, "ab") as log:
-            self.process = subprocess.Popen(
-                command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True)
-
-    def wipe(self):
-        """What a new disk has; the folder itself may be where the disk is mounted."""
-        for entry in self.data.iterdir():
-            shutil.rmtree(entry) if entry.is_dir() else entry.unlink()
-
-    def is_running(self):
-        return self.process is not None and self.process.poll() is None
-
-    def signal(self, number):
-        self.process.send_signal(number)
-
-    def kill(self):
-        """kill -9, and waits until it is gone."""
-        if self.is_running():
-            self.process.kill()
-            self.process.wait(30)
+        self.launch([*self.enter, "setpriv", "--pdeathsig", "KILL", *self.runner, *command])
 
     def terminate(self, seconds=30.0):
         """SIGTERM; returns the exit code."""
-        self.process.terminate()
-        return self.process.wait(seconds * PATIENCE)
+        self.signal(signal.SIGTERM)
+        return self.wait(seconds * PATIENCE)
 
     def connect(self, timeout=10.0):
         connection = self.connect_plain(timeout)
@@ -121,9 +96,6 @@ class Broker:
 
     def connect_plain(self, timeout=10.0):
         return wire.Connection(self.port, self.host, timeout * PATIENCE)
-
-    def log_text(self):
-        return self.log.read_text(errors="replace") if self.log.exists() else ""
 
 
 class Cluster:
@@ -144,15 +116,10 @@ class Cluster:
     def move(self, ports):
         """What the brokers are told at their next start; `ports`: for clients, then for brokers."""
         self.ports = ports
-        voters = ",".join(f"{node}@{HOST}:{port}"
-                          for node, port in zip(self.brokers, ports[len(self.brokers):]))
+        voters = voter_list(dict(zip(self.brokers, ports[len(self.brokers):])))
         for broker, port in zip(self.brokers.values(), ports):
             broker.port = port
-            broker.settings.update({
-                "listeners": f"{self.listener}://{HOST}:{port}",
-                "advertised.listeners": f"{self.listener}://{HOST}:{port}",
-                "controller.quorum.voters": voters,
-            })
+            broker.settings.update(address_settings(self.listener, port, voters))
 
     def add(self, node):
         """A broker that the others were not told of, not yet started."""
@@ -173,8 +140,7 @@ class Cluster:
         return self
 
     def close(self):
-        for broker in self.brokers.values():
-            broker.kill()
+        stop_all(self.brokers.values(), signal.SIGKILL)
 
     def __getitem__(self, node):
         return self.brokers[node]
@@ -187,20 +153,17 @@ class Cluster:
 
     def wait_ready(self, nodes=None):
         """Returns when each of the nodes (default: those running) shows all of them."""
-        wanted = set(nodes or (broker.node for broker in self.running()))
+        wanted = list(nodes or (broker.node for broker in self.running()))
 
-        def all_show_all():
-            controllers = set()
-            for node in wanted:
-                assert self[node].is_running(), f"broker {node} ended:\n{self[node].log_text()[-2000:]}"
-                with self[node].connect(2) as connection:
-                    shown = connection.metadata()
-                if not wanted <= set(shown.brokers):
-                    return False
-                controllers.add(shown.controller)
-            return len(controllers) == 1  # While there is none, each names itself.
+        def metadata_of(node):
+            with self[node].connect(2) as connection:
+                return connection.metadata()
 
-        eventually(all_show_all, what=f"brokers {sorted(wanted)} ready")
+        try:
+            readiness.wait_ready([self[node] for node in wanted],
+                                 lambda: readiness.why_no_cluster(wanted, metadata_of), 20 * PATIENCE)
+        except readiness.StartError as error:
+            raise AssertionError(str(error)) from None
 
     def metadata(self, topics=None, node=None, timeout=2.0):
         """As one running broker shows it: the named one, else the first that answers."""
@@ -306,10 +269,7 @@ class Cluster:
 
     def kill_all(self):
         """kill -9 of every broker at once."""
-        for broker in self.running():
-            broker.signal(signal.SIGKILL)
-        for broker in self.brokers.values():
-            broker.process.wait(30)
+        stop_all(self.brokers.values(), signal.SIGKILL)
 
 
 def await_line(broker, text):

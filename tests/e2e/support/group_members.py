@@ -9,9 +9,10 @@ import confluent_kafka
 import pytest
 from confluent_kafka.admin import AdminClient
 
-from support import client_programs, kafka_wire as wire
+from support import client_programs
 from support.cluster import eventually
 from support.share_wire import call_coordinator
+from tools.cluster import wire
 
 WAIT = 60  # Seconds.
 CLASSIC = {"session.timeout.ms": "6000", "heartbeat.interval.ms": "500"}

@@ -7,6 +7,7 @@ import os
 import subprocess
 
 from support import kafka_jars
+from tools.cluster import properties
 
 IS_KAFKA = os.environ.get("GARAMD") == "kafka"
 CLUSTER_ID = "4L6g3nShT-eMCtK--X86sw"
@@ -40,8 +41,7 @@ def settings_of(broker):
 def command(broker):
     """What runs this broker; its folder is formatted first."""
     kafka_jars.fetch()
-    broker.config.write_text("".join(
-        f"{key}={value}\n" for key, value in settings_of(broker).items()))
+    properties.write(broker.config, settings_of(broker))
     formatted = subprocess.run(
         [*JAVA, "kafka.tools.StorageTool", "format", "--ignore-formatted", "-t", CLUSTER_ID, "-c",
          str(broker.config)], capture_output=True, text=True)

@@ -1,6 +1,6 @@
 """Configures a cluster with ZooKeeper or with dedicated controllers."""
 from support import garam_tools
-from support.ports import HOST
+from tools.cluster.ports import HOST
 
 
 def with_zookeeper(cluster, address):

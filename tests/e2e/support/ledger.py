@@ -1,5 +1,5 @@
 """Holds what writers were told against what the log has."""
-from support import kafka_wire as wire
+from tools.cluster import wire
 
 
 def check(cluster, topic, partitions, acks):

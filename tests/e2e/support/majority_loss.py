@@ -3,7 +3,7 @@ import json
 
 from support import garam_tools, kcat
 from support.cluster import PATIENCE, eventually
-from support.ports import HOST
+from tools.cluster.ports import HOST
 
 CAUSE = "read-only: brokers 2 and 3 are down"
 SETTINGS = {"group.initial.rebalance.delay.ms": 0}

@@ -27,6 +27,8 @@ def source_shell(tmp_path: pathlib.Path) -> typing.Iterator[Shell]:
     """A shell with its own network, in a directory in which ./dev cluster works."""
     shutil.copy(ROOT / "dev", tmp_path)
     shutil.copytree(ROOT / "deploy", tmp_path / "deploy")
+    for name in "tools", "proto":
+        (tmp_path / name).symlink_to(ROOT / name)
     (tmp_path / "build").symlink_to(pathlib.Path(garam_tools.program()).parents[2])
     shell = Shell(private_network(), tmp_path, dict(os.environ))
     try:

@@ -9,4 +9,4 @@ CLIENTS = E2E / "clients"
 
 def python_environment(*directories: pathlib.Path) -> dict[str, str]:
     """The environment of a Python process that imports the support code, and modules from `directories`."""
-    return {**os.environ, "PYTHONPATH": os.pathsep.join(map(str, [E2E, *directories]))}
+    return {**os.environ, "PYTHONPATH": os.pathsep.join(map(str, [E2E, ROOT, *directories]))}

@@ -2,7 +2,7 @@
 import socket
 
 from support.cluster import PATIENCE
-from support.ports import HOST
+from tools.cluster.ports import HOST
 
 GRPC_PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
 

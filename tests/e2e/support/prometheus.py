@@ -12,8 +12,9 @@ import urllib.request
 
 import yaml
 
-from support.cluster import HOST, PATIENCE, eventually, free_ports
+from support.cluster import PATIENCE, eventually
 from support.paths import ROOT
+from tools.cluster.ports import HOST, free_ports
 
 MONITORING = ROOT / "deploy" / "monitoring"
 CONFIG = MONITORING / "prometheus" / "prometheus.yml"

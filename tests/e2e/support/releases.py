@@ -5,7 +5,6 @@ import pytest
 
 from support.cluster import PATIENCE
 from support.paths import ROOT
-from support.schema_wire import call
 
 STORED = ROOT / "tests" / "stored"
 RELEASES = sorted(path.name for path in STORED.iterdir())
@@ -18,7 +17,7 @@ WAIT = 30 * PATIENCE  # Seconds.
 def enable_share_groups(broker):
     """Returns the error code and message of kafka-features upgrade --feature share.version=2."""
     with broker.connect() as connection:
-        response = call(connection, "UpdateFeatures", 2, timeout_ms=int(WAIT * 1000), feature_updates=[
+        response = connection.call("UpdateFeatures", 2, timeout_ms=int(WAIT * 1000), feature_updates=[
             {"feature": "share.version", "max_version_level": 2, "upgrade_type": 1}])
     return response["error_code"], response["error_message"]
 

@@ -14,14 +14,12 @@ import json
 import os
 import pathlib
 import ssl
-import struct
 import subprocess
 import time
 
-from support import compact_wire as compact, kafka_wire as wire
 from support.cluster import eventually
+from tools.cluster import properties, wire
 
-SASL_HANDSHAKE, CREATE_ACLS, DELETE_ACLS, SASL_AUTHENTICATE, ALTER_SCRAM = 17, 30, 31, 36, 51
 SCRAM_MECHANISMS = {"SCRAM-SHA-256": (1, "sha256"), "SCRAM-SHA-512": (2, "sha512")}
 ADMIN = "admin"
 USERS = (ADMIN, "alice", "bob")
@@ -32,6 +30,8 @@ MODULES = {
     "SCRAM-SHA-512": "org.apache.kafka.common.security.scram.ScramLoginModule",
     "OAUTHBEARER": "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule",
 }
+LITERAL, PREFIXED = 3, 4
+DENY, ALLOW = 2, 3
 RESOURCE_TYPES = {"topic": 2, "group": 3, "cluster": 4, "transactional_id": 5}
 OPERATIONS = {"All": 2, "Read": 3, "Write": 4, "Create": 5, "Delete": 6, "Alter": 7, "Describe": 8,
               "ClusterAction": 9, "DescribeConfigs": 10, "AlterConfigs": 11, "IdempotentWrite": 12}
@@ -102,17 +102,16 @@ class Authority:
 
 def handshake(connection, mechanism, version=1):
     """Returns the error code and the listener's mechanisms."""
-    reader = connection.call(SASL_HANDSHAKE, version, wire.string(mechanism))
-    return reader.number("h"), reader.array(reader.string)
+    response = connection.call("SaslHandshake", version, mechanism=mechanism)
+    return response["error_code"], response["mechanisms"]
 
 
 def authenticate(connection, token):
     """Returns the broker's token and the session's lifetime in milliseconds."""
-    reader = connection.call(SASL_AUTHENTICATE, 1, struct.pack(">i", len(token)) + token)
-    error, message = reader.number("h"), reader.string()
-    if error:
-        raise LoginFailed(error, message)
-    return reader.bytes(), reader.number("q")
+    response = connection.call("SaslAuthenticate", 1, auth_bytes=token)
+    if response["error_code"]:
+        raise LoginFailed(response["error_code"], response["error_message"])
+    return response["auth_bytes"], response["session_lifetime_ms"]
 
 
 def scram(send, user, password, mechanism, final_nonce=lambda own, whole: whole):
@@ -146,11 +145,6 @@ def log_in(connection, user, password=None, mechanism="PLAIN"):
         return scram(lambda token: authenticate(connection, token), user, password, mechanism)
     challenge, lifetime_ms = authenticate(connection, f"n,,\1auth=Bearer {password}\1\1".encode())
     return authenticate(connection, b"\1")[1] if challenge else lifetime_ms
-
-
-def acl_bytes(user, operation, resource_type, name, prefixed, deny, host):
-    return (struct.pack(">b", RESOURCE_TYPES[resource_type]) + wire.string(name) + bytes([4 if prefixed else 3])
-            + wire.string(f"User:{user}") + wire.string(host) + bytes([OPERATIONS[operation], 2 if deny else 3]))
 
 
 class Security:
@@ -200,27 +194,29 @@ class Security:
 
     def add_acl(self, user, operation, resource_type, name="kafka-cluster", prefixed=False, deny=False, host="*"):
         """Other brokers than the first running one may apply the ACL a moment later."""
-        acl = acl_bytes(user, operation, resource_type, name, prefixed, deny, host)
+        acl = {"resource_type": RESOURCE_TYPES[resource_type], "resource_name": name,
+               "resource_pattern_type": PREFIXED if prefixed else LITERAL, "principal": f"User:{user}", "host": host,
+               "operation": OPERATIONS[operation], "permission_type": DENY if deny else ALLOW}
         with self.connect(ADMIN) as connection:
-            reader = connection.call(CREATE_ACLS, 1, wire.array([acl]))
-        reader.number("i")
-        assert reader.array(lambda: (reader.number("h"), reader.string()))[0][0] == wire.NONE
+            (result,) = connection.call("CreateAcls", 1, creations=[acl])["results"]
+        assert result["error_code"] == wire.NONE
 
     def remove_acl(self, user, operation, resource_type, name="kafka-cluster", prefixed=False, deny=False, host="*"):
-        acl = acl_bytes(user, operation, resource_type, name, prefixed, deny, host)
+        acl = {"resource_type_filter": RESOURCE_TYPES[resource_type], "resource_name_filter": name,
+               "pattern_type_filter": PREFIXED if prefixed else LITERAL, "principal_filter": f"User:{user}",
+               "host_filter": host, "operation": OPERATIONS[operation], "permission_type": DENY if deny else ALLOW}
         with self.connect(ADMIN) as connection:
-            reader = connection.call(DELETE_ACLS, 1, wire.array([acl]))
-        assert (reader.number("i"), reader.number("i"), reader.number("h"))[1:] == (1, wire.NONE)
+            (result,) = connection.call("DeleteAcls", 1, filters=[acl])["filter_results"]
+        assert result["error_code"] == wire.NONE
 
     def add_scram_user(self, user, mechanism):
         """Returns when the user can log in on every running broker."""
         number, digest = SCRAM_MECHANISMS[mechanism]
         salt = os.urandom(16)
-        secrets = (salt, hashlib.pbkdf2_hmac(digest, password_of(user).encode(), salt, 4096))
-        change = (compact.text(user) + struct.pack(">bi", number, 4096)
-                  + b"".join(compact.length(len(secret) + 1) + secret for secret in secrets) + b"\0")
+        credential = {"name": user, "mechanism": number, "iterations": 4096, "salt": salt,
+                      "salted_password": hashlib.pbkdf2_hmac(digest, password_of(user).encode(), salt, 4096)}
         with self.connect(ADMIN) as connection:
-            connection.call(ALTER_SCRAM, 0, b"\0" + compact.array([]) + compact.array([change]) + b"\0")
+            connection.call("AlterUserScramCredentials", 0, upsertions=[credential])
         for broker in self.cluster.running():
             eventually(lambda node=broker.node: self.can_log_in(user, mechanism=mechanism, node=node),
                        what=f"a login of {user} with {mechanism}")
@@ -252,7 +248,7 @@ class Security:
     def properties_file(self, user, mechanism="PLAIN"):
         """A file for --command-config and its relatives."""
         path = self.directory / f"{user}-{mechanism}.properties"
-        path.write_text("".join(f"{key}={value}\n" for key, value in self.java_settings(user, mechanism).items()))
+        properties.write(path, self.java_settings(user, mechanism))
         return path
 
     def rdkafka_settings(self, user, mechanism="PLAIN"):

@@ -4,7 +4,8 @@ import contextlib
 import http.client
 
 from support import secure
-from support.cluster import HOST, PATIENCE
+from support.cluster import PATIENCE
+from tools.cluster.ports import HOST
 
 
 def port_of(security):

@@ -7,10 +7,11 @@ from collections.abc import Sequence
 
 from kafka.record.default_records import DefaultRecordBatch, DefaultRecordBatchBuilder
 
-from support import kafka_wire as wire, share_wire as share
+from support import share_wire as share
 from support.cluster import Cluster, eventually
 from support.kafka_broker import IS_KAFKA
 from support.share_wire import NONE, WAIT
+from tools.cluster import wire
 
 ACCEPTS_LETTERS = {"errors.deadletterqueue.group.enable": "true"}
 NUMBERS = itertools.count()

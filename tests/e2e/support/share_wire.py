@@ -1,4 +1,4 @@
-"""Raw requests of share groups (KIP-932), and a minimal share consumer. Responses are dictionaries (schema_wire.py).
+"""Raw requests of share groups (KIP-932), and a minimal share consumer. Responses are dictionaries.
 
     with ShareConsumer(cluster, "workers", ["jobs"]) as consumer:
         consumer.join()
@@ -13,9 +13,9 @@ import typing
 import uuid
 from collections.abc import Iterable, Sequence
 
-from support import kafka_wire as wire
 from support.cluster import Broker, Cluster, eventually
-from support.schema_wire import call
+from tools.cluster import wire
+from tools.cluster.wire import Message
 
 GAP, ACCEPT, RELEASE, REJECT, RENEW = range(5)
 BATCH_OPTIMIZED, RECORD_LIMIT = range(2)
@@ -41,7 +41,6 @@ FAST_SETTINGS = {
     "share.coordinator.state.topic.num.partitions": 1,
 }
 
-Message = dict[str, typing.Any]
 # The first offset, the last offset, and one type for all of them or a list of types.
 Acknowledgement = tuple[int, int, int | list[int]]
 # By topic ID and partition. A partition without acknowledgements has an empty list.
@@ -55,7 +54,7 @@ def new_member_id() -> str:
 
 def topic_id(cluster: Cluster, topic: str) -> bytes:
     with cluster.running()[0].connect() as connection:
-        (found,) = call(connection, "Metadata", 12, topics=[{"name": topic}], allow_auto_topic_creation=False)["topics"]
+        (found,) = connection.call("Metadata", 12, topics=[{"name": topic}], allow_auto_topic_creation=False)["topics"]
     assert found["error_code"] == NONE, f"Metadata of {topic}: {found['error_code']}"
     return bytes(found["topic_id"])
 
@@ -76,14 +75,14 @@ def set_group_configs(cluster: Cluster, group: str, configs: dict[str, typing.An
     resource = {"resource_type": GROUP_RESOURCE, "resource_name": group}
     changes = [{"name": key, "config_operation": SET, "value": value} for key, value in wanted.items()]
     with cluster.running()[0].connect() as connection:
-        (result,) = call(connection, "IncrementalAlterConfigs", 1,
-                         resources=[{**resource, "configs": changes}])["responses"]
+        (result,) = connection.call("IncrementalAlterConfigs", 1,
+                                    resources=[{**resource, "configs": changes}])["responses"]
     assert result["error_code"] == NONE, result
 
     def has_them(broker: Broker) -> bool:
         with broker.connect() as connection:
-            (shown,) = call(connection, "DescribeConfigs", 4,
-                            resources=[{**resource, "configuration_keys": list(wanted)}])["results"]
+            (shown,) = connection.call("DescribeConfigs", 4,
+                                       resources=[{**resource, "configuration_keys": list(wanted)}])["results"]
         return {config["name"]: config["value"] for config in shown["configs"]} == wanted
 
     eventually(lambda: all(map(has_them, cluster.running())), WAIT, f"the settings of {group}")
@@ -96,7 +95,7 @@ def call_coordinator(cluster: Cluster, group: str, api: str, version: int, /, **
     """Repeats the request while the coordinator is not available."""
     def final_response() -> Message | None:
         with cluster[cluster.coordinator(group, wire.GROUP)].connect() as connection:
-            response: Message = call(connection, api, version, **fields)
+            response: Message = connection.call(api, version, **fields)
         errors = {part.get("error_code") for part in [response, *response.get("groups", [])]}
         return None if errors & COORDINATOR_ERRORS else response
 
@@ -183,7 +182,7 @@ class Session:
     def _call(self, api: str, partitions: Acknowledgements | None, fields: Message) -> Message:
         fields = {"group_id": self.group, "member_id": self.member, "share_session_epoch": self.epoch,
                   "topics": topics_field(partitions or {}), **fields}
-        response: Message = call(self.connection, api, fields.pop("version", 2), **fields)
+        response: Message = self.connection.call(api, fields.pop("version", 2), **fields)
         if response["error_code"] == NONE:
             self.epoch = fields["share_session_epoch"] + 1
         return response

@@ -7,8 +7,9 @@ import typing
 
 import confluent_kafka
 
-from support import kafka_wire as wire, share_wire
+from support import share_wire
 from support.cluster import Cluster, eventually
+from tools.cluster import wire
 
 WAIT = 60  # Seconds.
 PARTITIONS = 3

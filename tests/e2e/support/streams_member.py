@@ -2,23 +2,20 @@
 from __future__ import annotations
 
 import dataclasses
-import struct
 import typing
 
 from support.cluster import Cluster, eventually
-from support.compact_wire import Reader, array, call, text
-from support.kafka_wire import GROUP
+from tools.cluster.wire import GROUP, Message
 
-HEARTBEAT = 88
 # Retriable errors: the coordinator's topic is being created, or its leader is new.
 RETRIABLE = {14, 15, 16}
 WAIT = 30
 Tasks = dict[str, list[int]]
 
 
-def tasks(rows: Tasks | None) -> bytes:
-    return array(None if rows is None else (
-        text(name) + array(struct.pack(">i", number) for number in numbers) + b"\0" for name, numbers in rows.items()))
+def task_rows(tasks: Tasks | None) -> list[Message] | None:
+    return None if tasks is None else [{"subtopology_id": name, "partitions": numbers}
+                                       for name, numbers in tasks.items()]
 
 
 @dataclasses.dataclass
@@ -29,15 +26,9 @@ class Subtopology:
     changelog_partitions: int = 0
     regex: tuple[str, ...] = ()
 
-    def encode(self) -> bytes:
-        changelog = text(self.changelog) + struct.pack(">ih", self.changelog_partitions, 0) + array([]) + b"\0"
-        return (text("0") + array([text(self.source)]) + array(map(text, self.regex)) + array([changelog])
-                + array([]) + array([]) + array([]) + b"\0")
-
-
-def read_tasks(reader: Reader) -> Tasks | None:
-    rows = reader.array(lambda: reader.struct(reader.text, lambda: reader.array(lambda: reader.number("i"))))
-    return None if rows is None else dict(rows)
+    def message(self) -> Message:
+        return {"subtopology_id": "0", "source_topics": [self.source], "source_topic_regex": self.regex,
+                "state_changelog_topics": [{"name": self.changelog, "partitions": self.changelog_partitions}]}
 
 
 @dataclasses.dataclass
@@ -60,19 +51,20 @@ class StreamsMember:
         epoch = changed.get("epoch", self.epoch)
         joins = epoch == 0
         topology: Subtopology | None = changed.get("topology", self.topology if joins else None)
-        owned: tuple[Tasks | None, ...] = changed.get("owned", ({}, {}, {}) if joins else (None, None, None))
-        body = text(changed.get("group", self.group)) + text(changed.get("name", self.name))
-        body += struct.pack(">ii", epoch, -1) + text(changed.get("instance", self.instance)) + text(None)
-        body += struct.pack(">i", changed.get("rebalance_timeout_ms", 60_000 if joins else -1))
-        body += b"\xff" if topology is None else (
-            b"\1" + struct.pack(">i", changed.get("topology_epoch", 0)) + array([topology.encode()]) + b"\0")
-        body += b"".join(map(tasks, owned)) + text(self.name if joins else None)
-        body += b"\xff" + array([] if joins else None) + array(None) + array(None)
-        body += struct.pack(">?", changed.get("shuts_down", False))
+        active, standby, warmup = map(task_rows, changed.get("owned", [{} if joins else None] * 3))
+        request = {
+            "group_id": changed.get("group", self.group), "member_id": changed.get("name", self.name),
+            "member_epoch": epoch, "endpoint_information_epoch": -1,
+            "instance_id": changed.get("instance", self.instance),
+            "rebalance_timeout_ms": changed.get("rebalance_timeout_ms", 60_000 if joins else -1),
+            "topology": topology and {"epoch": changed.get("topology_epoch", 0), "subtopologies": [topology.message()]},
+            "active_tasks": active, "standby_tasks": standby, "warmup_tasks": warmup,
+            "process_id": self.name if joins else None, "client_tags": [] if joins else None,
+            "shutdown_application": changed.get("shuts_down", False)}
         responses: list[Response] = []
 
         def is_final() -> bool:
-            responses.append(self._call(body))
+            responses.append(self._call(request))
             return responses[-1].error not in RETRIABLE
 
         eventually(is_final, WAIT, "the coordinator responds")
@@ -80,12 +72,10 @@ class StreamsMember:
             self.epoch = responses[-1].epoch
         return responses[-1]
 
-    def _call(self, body: bytes) -> Response:
+    def _call(self, request: Message) -> Response:
         with self.cluster[self.cluster.coordinator(self.group, GROUP)].connect() as connection:
-            reader = call(connection, HEARTBEAT, 1, body)
-        reader.number("i")  # throttle_time_ms
-        error = reader.number("h")
-        reader.text(), reader.text()  # The error message and the member ID.
-        epoch, _, _, _ = (reader.number(form) for form in "iiiq")  # The member epoch, two intervals and a lag.
-        statuses = reader.array(lambda: reader.struct(lambda: reader.number("b"), reader.text)) or []
-        return Response(error, epoch, [code for code, _ in statuses], read_tasks(reader))
+            response = connection.call("StreamsGroupHeartbeat", 1, **request)
+        active = response["active_tasks"]
+        return Response(response["error_code"], response["member_epoch"],
+                        [status["status_code"] for status in response["status"] or []],
+                        None if active is None else {row["subtopology_id"]: row["partitions"] for row in active})

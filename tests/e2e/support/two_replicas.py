@@ -2,9 +2,9 @@
 from confluent_kafka import Producer
 from confluent_kafka.admin import NewTopic
 
-from support import kafka_wire as wire
 from support.admin_client import admin_call
 from support.cluster import PATIENCE, Cluster, eventually
+from tools.cluster import wire
 
 MARK = "what lies before this is committed"
 

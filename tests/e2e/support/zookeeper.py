@@ -4,7 +4,7 @@ import socket
 import subprocess
 
 from support.cluster import eventually
-from support.ports import HOST, free_ports
+from tools.cluster.ports import HOST, free_ports
 
 # TLS needs the second file, which the manifest of the first omits.
 CLASS_PATH = "/usr/share/java/zookeeper.jar:/usr/share/java/netty-codec.jar"

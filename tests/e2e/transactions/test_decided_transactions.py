@@ -11,8 +11,8 @@ import time
 import confluent_kafka
 import pytest
 
-from support import kafka_wire as wire
 from support.cluster import Broker, Cluster
+from tools.cluster import wire
 
 WAIT = 60
 TOPIC = "decided"

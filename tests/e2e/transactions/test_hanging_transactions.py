@@ -5,10 +5,11 @@ import types
 
 import pytest
 
-from support import garam_tools, kafka_tools, kafka_wire as wire
+from support import garam_tools, kafka_tools
 from support.cluster import Cluster, eventually
 from support.transactional_producer import NEW_EPOCHS, WAIT, Producer
 from support.transactions import await_committed, read_all, write_non_transactional
+from tools.cluster import wire
 
 TOPIC, STATE = "held", "__transaction_state"
 

@@ -8,8 +8,8 @@ import pytest
 
 from support import kafka_tools
 from support.cluster import Cluster, eventually
-from support.kafka_wire import TRANSACTION
 from support.transactional_producer import CONCURRENT_TRANSACTIONS, GENERATIONS, NAMES, NEW_EPOCHS, WAIT, Producer
+from tools.cluster.wire import TRANSACTION
 
 NONE, UNKNOWN_TOPIC, INVALID_REQUEST, INVALID_PRODUCER_EPOCH, INVALID_TXN_STATE = 0, 3, 42, 47, 48
 INVALID_PRODUCER_ID_MAPPING, INVALID_TRANSACTION_TIMEOUT, AUTHORIZATION_FAILED = 49, 50, 53

@@ -4,8 +4,9 @@ import urllib.request
 
 import pytest
 
-from support.cluster import HOST, Broker, eventually, free_ports
+from support.cluster import Broker, eventually
 from support.paths import ROOT
+from tools.cluster.ports import HOST, free_ports
 
 TABLES = sorted((ROOT / "tests" / "released_settings").glob("*.txt"))
 ANY_VALUE = ["0", "9223372036854775807", "-1", "1", "a.B"]

@@ -12,7 +12,7 @@ import pytest
 from confluent_kafka import ConsumerGroupTopicPartitions, TopicPartition
 from confluent_kafka.admin import ConfigResource, ConfigSource
 
-from support import garam_tools, group_members, kafka_wire as wire, share_wire
+from support import garam_tools, group_members, share_wire
 from support.admin_client import admin_call
 from support.cluster import PATIENCE, eventually, lasting
 from support.copies import garam
@@ -22,6 +22,7 @@ from support.releases import (FIRST_RELEASE, RELEASES, RELEASES_0_1, RELEASES_SI
 from support.secure import AUTHORIZER
 from support.transactions import await_committed, read_all, transactional, write
 from support.two_replicas import create, produce, stored
+from tools.cluster import wire
 
 WAIT = 30 * PATIENCE  # Seconds.
 PARTITIONS = 3

@@ -1,10 +1,9 @@
 """Builds record batches, and finds the committed records in fetch responses and in segment files."""
 import struct
-import time
 from collections.abc import Iterable, Iterator
 
 from operations.events import Log
-from support import kafka_wire as wire
+from tools.cluster import wire
 
 TRANSACTIONAL, CONTROL = 0x10, 0x20
 COMMIT_KEY = b"\0\0\0\1"
@@ -14,14 +13,7 @@ NO_PRODUCER = (-1, -1, -1)
 
 def build(key: str, values: list[str], producer: tuple[int, int, int], attributes: int = 0) -> bytes:
     """`producer` is the ID, the epoch and the sequence number."""
-    def sized(data: bytes) -> bytes:
-        return bytes(wire.varint(len(data))) + data
-
-    now = int(time.time() * 1000)
-    tail = struct.pack(">hiqqqhii", attributes, len(values) - 1, now, now, *producer, len(values))
-    for delta, value in enumerate(values):
-        tail += sized(b"\0\0" + wire.varint(delta) + sized(key.encode()) + sized(value.encode()) + b"\0")
-    return FRAME_HEAD.pack(0, 9 + len(tail), -1, 2) + struct.pack(">I", wire.crc32c(tail)) + tail
+    return wire.batch([value.encode() for value in values], attributes, producer=producer, key=key.encode())
 
 
 def producer_of(batch: wire.Batch) -> int:

@@ -7,9 +7,9 @@ from collections.abc import Iterator, Mapping
 from operations import batches
 from operations.events import INPUTS, NO_OFFSET, OFFSETS, PLAIN, WORKERS, Log
 from operations.nodes import Node
-from support import kafka_wire as wire, schema_wire
 from support.cluster import looks
-from support.share_wire import Message
+from tools.cluster import wire
+from tools.cluster.wire import Message
 
 REQUEST_SECONDS = 2.0
 NETWORK_EXCEPTION, GROUP_ID_NOT_FOUND = 13, 69
@@ -101,7 +101,7 @@ class Client:
         if partition is None or partition.leader not in self.members():
             raise Failed(f"{api} for {topic}", wire.LEADER_NOT_AVAILABLE)
         with self._connection(partition.leader, api) as connection:
-            response: Message = schema_wire.call(connection, api, version, **fields)
+            response: Message = connection.call(api, version, **fields)
         if code := next(errors_in(response), wire.NONE):
             raise Failed(f"{api} for {topic} to broker {partition.leader}", code)
         return response

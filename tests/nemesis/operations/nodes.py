@@ -5,9 +5,9 @@ import subprocess
 
 from operations import batches
 from operations.sequence import CONTROLLERS, Layout
-from support import kafka_wire as wire
 from support.cluster import Broker
-from support.ports import HOST, free_ports
+from tools.cluster import wire
+from tools.cluster.ports import HOST, free_ports
 
 CLUSTER_ID = "AAECAwQFBgcICQoLDA0ODw"
 SETTINGS = {

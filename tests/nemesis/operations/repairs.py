@@ -7,7 +7,7 @@ from operations.commands import GaveUp
 from operations.sequence import BROKERS
 from operations.site import Site
 from support.cluster import PATIENCE, looks
-from support.share_wire import Message
+from tools.cluster.wire import Message
 
 RECOVER_SECONDS = 70  # The command itself waits a minute for its plan.
 FENCE_SECONDS = 15

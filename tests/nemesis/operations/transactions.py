@@ -8,7 +8,7 @@ from operations import batches
 from operations.client import Client, Failed, Position, commit_of
 from operations.events import JOB, OFFSETS, TRANSACTIONS, History, TransactionCommit, Written
 from support.cluster import looks
-from support.share_wire import Message
+from tools.cluster.wire import Message
 
 TIMEOUT_MS = 20_000
 INVALID_PRODUCER_EPOCH, CONCURRENT_TRANSACTIONS = 47, 51

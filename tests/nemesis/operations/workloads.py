@@ -9,7 +9,8 @@ from operations import batches, events
 from operations.client import Client, Failed, Position, commit_of
 from operations.events import COMPACTED, INPUTS, JOB, OFFSETS, PLAIN, QUEUE, READERS, RESULTS, WORKERS
 from operations.transactions import Producer
-from support import kafka_wire as wire, share_wire
+from support import share_wire
+from tools.cluster import wire
 
 KEYS = 3
 PAYERS = ("pay", "bill", "refund")

@@ -3,14 +3,12 @@
 import dataclasses
 import html.parser
 import pathlib
-import socket
-import subprocess
 import sys
 import unittest
 
 BENCH = pathlib.Path(__file__).resolve().parents[3] / "bench"
 sys.path.insert(0, str(BENCH))
-from driver import ports, scenarios  # noqa: E402
+from driver import scenarios  # noqa: E402
 from harness import page, plan, published, rows, sizes, summary, text  # noqa: E402
 from harness.scenarios import connections  # noqa: E402
 
@@ -192,24 +190,6 @@ class PublishedTest(unittest.TestCase):
     def test_a_run_that_lacks_a_shown_row_is_rejected(self) -> None:
         data = published.data_of(results_of(run("garam", 0, {"rtt 100 B F": {"p50_us": 200}})))
         self.assertRaisesRegex(ValueError, "S1: 100 B, F, p50", published.files_of, data, "")
-
-
-class PortsTest(unittest.TestCase):
-    def test_another_process_gets_another_block(self) -> None:
-        block = ports.reserve()
-        other = subprocess.run([sys.executable, "-c", "from driver import ports; print(ports.reserve().first)"],
-                               cwd=BENCH, capture_output=True, text=True, check=True)
-        self.assertGreaterEqual(abs(int(other.stdout) - block.first), ports.BLOCK)
-
-    def test_a_block_is_unavailable_while_it_is_reserved_or_in_use(self) -> None:
-        # Other runs take the lowest free block, so they leave this one alone after its release.
-        block = ports.reserve(ports.PORTS[len(ports.PORTS) // 2:])
-        only = range(block.first, block.first + ports.BLOCK)
-        self.assertRaises(OSError, ports.reserve, only)
-        block.release()
-        with socket.create_server(("127.0.0.1", only[-1])):
-            self.assertRaises(OSError, ports.reserve, only)
-        self.assertEqual(ports.reserve(only).first, block.first)
 
 
 if __name__ == "__main__":

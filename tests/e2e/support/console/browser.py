@@ -8,7 +8,7 @@ import urllib.parse
 from support import secure
 from support.cluster import PATIENCE
 from support.console.web_console import SOURCE
-from support.ports import HOST
+from tools.cluster.ports import HOST
 
 TIMEOUT_MS = 15_000 * PATIENCE
 WIDE, NARROW = {"width": 1400, "height": 900}, {"width": 400, "height": 800}

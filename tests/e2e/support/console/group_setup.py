@@ -3,12 +3,11 @@ import struct
 
 import confluent_kafka
 
-from support import kafka_wire as wire
 from support.cluster import eventually
-from support.schema_wire import call
+from tools.cluster import wire
 
-JOIN_GROUP = 11
 WAIT = 60
+NO_USER_DATA = bytes(4)
 
 
 def produce(cluster, topic, partition, count, timestamp=None):
@@ -30,7 +29,7 @@ def begin_transaction(cluster, topic, count):
 def coordinator(cluster, group):
     def found():
         with cluster.running()[0].connect() as connection:
-            broker = cluster.brokers.get(call(connection, "FindCoordinator", 1, key=group)["node_id"])
+            broker = cluster.brokers.get(connection.call("FindCoordinator", 1, key=group)["node_id"])
         return broker if broker and broker.is_running() else None
 
     return eventually(found, WAIT, "a coordinator")
@@ -38,7 +37,7 @@ def coordinator(cluster, group):
 
 def try_commit(connection, group, topic, offsets):
     partitions = [{"partition_index": index, "committed_offset": offset} for index, offset in offsets.items()]
-    response = call(connection, "OffsetCommit", 7, group_id=group, topics=[{"name": topic, "partitions": partitions}])
+    response = connection.call("OffsetCommit", 7, group_id=group, topics=[{"name": topic, "partitions": partitions}])
     return not any(each["error_code"] for each in response["topics"][0]["partitions"])
 
 
@@ -54,13 +53,9 @@ def commit(cluster, group, topic, offsets):
 def committed(cluster, group):
     """{(topic, partition): offset}"""
     with coordinator(cluster, group).connect() as connection:
-        response = call(connection, "OffsetFetch", 5, group_id=group, topics=None)
+        response = connection.call("OffsetFetch", 5, group_id=group, topics=None)
     return {(topic["name"], each["partition_index"]): each["committed_offset"]
             for topic in response["topics"] for each in topic["partitions"]}
-
-
-def sized(data, form="h"):
-    return struct.pack(">" + form, len(data)) + data
 
 
 class ClassicMember:
@@ -70,26 +65,21 @@ class ClassicMember:
         self.cluster, self.group = cluster, group
         generation, self.id = eventually(lambda: self._join(client_id, topic, protocol), WAIT, "the member joins")
         owned = wire.string(topic) + wire.array([struct.pack(">i", each) for each in partitions])
-        assignment = b"\0\0" + wire.array([owned]) + sized(b"", "i")
+        assignment = b"\0\0" + wire.array([owned]) + NO_USER_DATA
         self._call("SyncGroup", generation_id=generation,
                    assignments=[{"member_id": self.id, "assignment": assignment}])
 
     def _join(self, client_id, topic, protocol):
-        subscription = b"\0\0" + wire.array([wire.string(topic)]) + sized(b"", "i")
-        request = (struct.pack(">hhi", JOIN_GROUP, 0, 1) + sized(client_id) + sized(self.group)
-                   + struct.pack(">i", 600_000) + wire.string("") + wire.string(protocol)
-                   + wire.array([wire.string("range") + sized(subscription, "i")]))
+        subscription = b"\0\0" + wire.array([wire.string(topic)]) + NO_USER_DATA
         with coordinator(self.cluster, self.group).connect() as connection:
-            connection.send_raw(sized(request, "i"))
-            response = connection.receive(1)
-        error, generation = response.number("h"), response.number("i")
-        response.string()
-        # The only member is the leader.
-        return None if error else (generation, response.take(response.number("h")))
+            connection.client_id = client_id
+            response = connection.call("JoinGroup", 0, group_id=self.group, session_timeout_ms=600_000,
+                                       protocol_type=protocol, protocols=[{"name": "range", "metadata": subscription}])
+        return None if response["error_code"] else (response["generation_id"], response["member_id"])
 
     def _call(self, api, **fields):
         with coordinator(self.cluster, self.group).connect() as connection:
-            assert call(connection, api, 0, group_id=self.group, member_id=self.id, **fields)["error_code"] == wire.NONE
+            assert connection.call(api, 0, group_id=self.group, member_id=self.id, **fields)["error_code"] == wire.NONE
 
     def leave(self):
         self._call("LeaveGroup")

@@ -16,7 +16,7 @@ import jsonschema
 from support import secure
 from support.cluster import PATIENCE, eventually, program
 from support.paths import ROOT
-from support.ports import HOST, free_ports
+from tools.cluster.ports import HOST, free_ports
 
 SOURCE = ROOT / "console"
 
