@@ -1,18 +1,15 @@
 """The image: its size, its user, and how it starts and stops."""
 import json
 import pathlib
-import time
 
 import pytest
 
 from container import inside, start, topics
 from debian import BASE
 from engine import Engine
-from support.cluster import PATIENCE, eventually
+from support.cluster import eventually
 
 SIZE_MAX = 60 << 20
-# `docker stop` kills the container after ten seconds.
-STOP_SECONDS = 8
 
 
 def test_the_image_adds_little_to_its_base(engine: Engine) -> None:
@@ -35,11 +32,9 @@ def test_the_container_reaps_orphans_and_stops_in_time(engine: Engine) -> None:
     start(engine)
     inside(engine, "(sleep 0 &)")
     eventually(lambda: " Z " not in inside(engine, "cat /proc/[0-9]*/stat"), what="no zombie is left")
-    began = time.monotonic()
     engine.docker("stop", "kafka")
-    assert time.monotonic() - began < STOP_SECONDS * PATIENCE
     state = json.loads(engine.docker("inspect", "--format", "{{json .State}}", "kafka"))
-    assert state["ExitCode"] == 0
+    assert state["ExitCode"] == 0, "`docker stop` kills the container after ten seconds"
     assert engine.run("docker", "logs", "kafka").stderr.splitlines()[-1].endswith("stopped")
 
 

@@ -1,7 +1,7 @@
 """Batch compression: the topic's codec, rejected batches, and that decompressing large batches does not block
 other clients."""
-import threading
-import time
+import contextlib
+import pathlib
 
 import confluent_kafka
 import pytest
@@ -66,27 +66,28 @@ def test_offloaded_decompression_preserves_the_order_of_batches(shared):
             wire.Produced(wire.NONE, offset) for offset in range(4)]
 
 
+def cpu_ticks(broker):
+    """The CPU time of the broker's event loops, and that of its other threads."""
+    ticks = {True: 0, False: 0}
+    for thread in pathlib.Path(f"/proc/{broker.process.pid}/task").glob("*/stat"):
+        with contextlib.suppress(OSError):  # The thread has ended.
+            name, fields = thread.read_text().rsplit(") ", 1)
+            ticks["(garam-shard-" in name] += sum(map(int, fields.split()[11:13]))
+    return ticks[True], ticks[False]
+
+
+@pytest.mark.garam_only
 def test_decompressing_large_batches_does_not_block_other_clients(shared):
-    """Each batch has 40 KB and decompresses to 40 MiB, so these requests take seconds of CPU time."""
+    """Each batch has 40 KB and decompresses to 40 MiB. The event loops, which serve all clients, must not do that."""
     topic = created(shared, "unpacked-much", partitions=8)
     leader = shared.leads_most(topic)
     led = [index for index, node in shared.leaders(topic).items() if node == leader.node]
     large = batch_of_zeros(40 * ONE_MIB)
-    errors = []
-
-    def send():
-        with leader.connect(timeout=60) as connection:
-            errors.extend(connection.produce(topic, index, large, timeout=60).error
-                           for index in led * 2)
-
-    sender = threading.Thread(target=send)
-    sender.start()
-    slowest = 0.0
-    with leader.connect() as other:
-        while sender.is_alive():
-            begun = time.monotonic()
+    before = cpu_ticks(leader)
+    with leader.connect(timeout=60) as connection, leader.connect() as other:
+        for index in led * 4:
+            sent = connection.send_produce(topic, index, large, timeout=60)
             assert other.produce(topic, led[0], wire.batch([b"small"])).error == wire.NONE
-            slowest = max(slowest, time.monotonic() - begun)
-    sender.join()
-    assert errors == [wire.NONE] * (2 * len(led))
-    assert slowest < 1, "others waited"
+            assert connection.receive_produce(sent).error == wire.NONE
+    loops, other_threads = (now - then for now, then in zip(cpu_ticks(leader), before, strict=True))
+    assert loops < other_threads

@@ -9,6 +9,7 @@ from support.cluster import eventually
 from support.failover import CLIENTS, PARTITIONS, RATE, Scene, terminate
 from support.shards import also_with_two_shards
 from support.writer import Writers
+from tools.cluster import properties
 
 
 @pytest.mark.parametrize("kills, acks_min", [
@@ -88,14 +89,17 @@ def test_the_log_explains_changes_of_leaders_isrs_and_the_majority(three):
 
 
 @pytest.mark.garam_only
-def test_a_command_skips_a_paused_bootstrap_broker(make_cluster):
+def test_a_command_skips_a_paused_bootstrap_broker(make_cluster, tmp_path):
     # The timeout grows this far on a busy machine. The command asks every broker that is still listed.
     three = make_cluster(3, {"garam.suspect.ms": 1000}).start()
     bootstrap = three.bootstrap()
+    # With these, a command that waits for the paused broker does not end during the test.
+    config = tmp_path / "client.properties"
+    timeouts = ("socket.connection.setup.timeout.ms", "request.timeout.ms", "default.api.timeout.ms")
+    properties.write(config, dict.fromkeys(timeouts, 3_600_000))
     three[1].signal(signal.SIGSTOP)
     try:
-        began = time.monotonic()
-        ended = garam_tools.run_words("kafka-log-dirs", ["--bootstrap-server", bootstrap, "--describe"])
-        assert ended.code == 0 and time.monotonic() - began < 9
+        words = ["--bootstrap-server", bootstrap, "--describe", "--command-config", str(config)]
+        assert garam_tools.run_words("kafka-log-dirs", words).code == 0
     finally:
         three[1].signal(signal.SIGCONT)

@@ -1,8 +1,6 @@
 """A broker that gets SIGTERM closes its logs in time, whatever other brokers and clients do."""
 import signal
-import time
 
-from support.cluster import PATIENCE
 from tools.cluster import wire
 
 # `docker stop` kills after ten seconds.
@@ -10,11 +8,8 @@ SECONDS_MAX = 8.0
 
 
 def stop_in_time(broker):
-    at = time.monotonic()
+    """A broker that misses its own deadline for closing the logs exits with 1."""
     assert broker.terminate(SECONDS_MAX) == 0, "the logs are closed"
-    took = time.monotonic() - at
-    print(f"broker {broker.node} stopped in {took:.2f} s")
-    assert took <= SECONDS_MAX * PATIENCE
     assert broker.log_text().rstrip().endswith("stopped")
 
 
