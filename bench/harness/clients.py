@@ -12,8 +12,8 @@ import time
 from collections.abc import Iterator, Sequence
 from typing import Any
 
-from driver import kafka, load, paths, tls
-from driver.cluster import Cluster
+from harness.driver import kafka, load, paths, tls
+from harness.driver.cluster import Cluster
 
 Result = dict[str, Any]
 STOCK_CLIENTS = ("librdkafka", "Java")

@@ -3,9 +3,8 @@
 import json
 from collections.abc import Iterator
 
-from driver import paths
-
 from harness.clients import Result, output_of
+from harness.driver import paths
 from harness.sizes import Size
 from harness.trial import MODES
 

@@ -13,10 +13,10 @@ import sys
 import time
 from collections.abc import Callable, Iterator
 
-from driver import load, paths, procfs, table
-from driver.cluster import Cluster
 from harness import floor, plan
 from harness.clients import Result
+from harness.driver import load, paths, procfs, table
+from harness.driver.cluster import Cluster
 from harness.plan import Needs, Step
 from harness.scenarios import warm_up
 from harness.sizes import Size

@@ -8,11 +8,10 @@ import signal
 import time
 from collections.abc import Callable, Iterator
 
-from driver import load, paths, scenarios
-from driver.cluster import Cluster
-
 from harness import clients
 from harness.clients import Client, Result
+from harness.driver import load, paths, scenarios
+from harness.driver.cluster import Cluster
 from harness.sizes import Size
 
 MODES = ("P", "F")

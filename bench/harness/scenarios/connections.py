@@ -7,9 +7,8 @@ import struct
 import time
 from collections.abc import Iterator
 
-from driver import load, procfs, scenarios
-from driver.cluster import Cluster
-
+from harness.driver import load, procfs, scenarios
+from harness.driver.cluster import Cluster
 from harness.trial import Trial
 
 TIMEOUT_S = 120

@@ -1,7 +1,6 @@
 """TLS: round trips, batches and reads on a cluster whose listeners all use TLS."""
 
-from driver import scenarios
-
+from harness.driver import scenarios
 from harness.scenarios import throughput, warm_up
 from harness.trial import MODES, Trial
 

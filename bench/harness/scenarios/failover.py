@@ -10,11 +10,10 @@ import sys
 import time
 from collections.abc import Iterator
 
-from driver import load, paths
-from driver.cluster import Cluster
-
 from harness import clients
 from harness.clients import Client, Result
+from harness.driver import load, paths
+from harness.driver.cluster import Cluster
 from harness.trial import Trial
 
 JAVA_INTERVAL_S = 0.01

@@ -4,10 +4,9 @@ import os
 import signal
 import time
 
-from driver import load, scenarios
-from driver.scenarios import Shape
-
 from harness.clients import Client, Result
+from harness.driver import load, scenarios
+from harness.driver.scenarios import Shape
 from harness.trial import MODES, Trial
 
 #: What a producer with linger.ms=5 sends at 20 MB/s: 100 records for 100 partitions, in three requests.

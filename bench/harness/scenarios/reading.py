@@ -6,11 +6,10 @@ import os
 import pathlib
 import time
 
-from driver import load, scenarios
-from driver.scenarios import PARTITIONS, Shape
-
 from harness import clients
 from harness.clients import Result
+from harness.driver import load, scenarios
+from harness.driver.scenarios import PARTITIONS, Shape
 from harness.trial import WAIT_S, Trial
 
 STEADY = Shape(batch_bytes=16 << 10, producers=1)

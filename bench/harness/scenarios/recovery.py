@@ -3,10 +3,9 @@
 import signal
 import time
 
-from driver import procfs, scenarios
-
 from harness import clients
 from harness.clients import Result
+from harness.driver import procfs, scenarios
 from harness.trial import Trial
 
 PARTITIONS = 99

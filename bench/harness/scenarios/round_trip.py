@@ -1,8 +1,7 @@
 """S1: the latency of one record on one partition."""
 
-from driver import scenarios
-
 from harness import clients
+from harness.driver import scenarios
 from harness.trial import MODES, Trial
 
 

@@ -2,10 +2,9 @@
 
 import dataclasses
 
-from driver import scenarios
-from driver.scenarios import BULK, PARTITIONS, Shape, Window
-
 from harness import clients
+from harness.driver import scenarios
+from harness.driver.scenarios import BULK, PARTITIONS, Shape, Window
 from harness.trial import MODES, Trial
 
 STOCK_PARTITIONS = 6

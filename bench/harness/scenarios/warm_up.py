@@ -2,8 +2,7 @@
 
 import time
 
-from driver import load, scenarios
-
+from harness.driver import load, scenarios
 from harness.trial import Trial
 
 CYCLE_S = 12

@@ -8,8 +8,9 @@ import unittest
 
 BENCH = pathlib.Path(__file__).resolve().parents[3] / "bench"
 sys.path.insert(0, str(BENCH))
-from driver import scenarios  # noqa: E402
-from harness import page, plan, published, rows, sizes, summary, text  # noqa: E402
+from harness import plan, sizes  # noqa: E402
+from harness.driver import scenarios  # noqa: E402
+from harness.report import page, published, rows, summary, text  # noqa: E402
 from harness.scenarios import connections  # noqa: E402
 
 RTT = "rtt librdkafka P"

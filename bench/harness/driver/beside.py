@@ -2,8 +2,8 @@
 
 import time
 
-from driver import load
-from driver.cluster import Cluster
+from harness.driver import load
+from harness.driver.cluster import Cluster
 
 #: The topic of the measured producer.
 TOPIC = "beside"

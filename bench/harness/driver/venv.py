@@ -3,7 +3,7 @@
 import subprocess
 import sys
 
-from driver import paths
+from harness.driver import paths
 
 #: ./dev test creates TEST_VENV. Without it, OWN_VENV gets the same client version.
 TEST_VENV = paths.ROOT / "build" / "venv"

@@ -4,10 +4,9 @@ import html
 import math
 import statistics
 
-from driver import table
-
-from harness.summary import Line
-from harness.targets import Basis
+from harness.driver import table
+from harness.report.summary import Line
+from harness.report.targets import Basis
 
 WIDTH = 1000
 BAR, BAR_STEP = 11, 14

@@ -5,7 +5,7 @@ import signal
 import subprocess
 import time
 
-from driver import load, paths, procfs, tls
+from harness.driver import load, paths, procfs, tls
 from tools.cluster import ports, readiness
 from tools.cluster.broker import BrokerProcess, address_settings, stop_all, voter_list
 

@@ -7,9 +7,9 @@ import urllib.parse
 
 from playwright.sync_api import Browser, Playwright, Request, Response
 
-from driver.console_clients import API, Poll
-from driver.garam import Garam
-from driver.load import LoadError
+from harness.driver.console_clients import API, Poll
+from harness.driver.garam import Garam
+from harness.driver.load import LoadError
 
 TIMEOUT_MS = 60_000
 # The time since the navigation began, in the first frame that has the page's content and no spinner.

@@ -5,8 +5,8 @@ import shutil
 import subprocess
 import sys
 
-from driver import paths, procfs
-from driver.cluster import Cluster
+from harness.driver import paths, procfs
+from harness.driver.cluster import Cluster
 from tools.cluster import properties
 from tools.cluster.readiness import StartError
 

@@ -10,7 +10,7 @@ import threading
 import time
 from collections.abc import Callable, Iterator, Sequence
 
-from driver.load import LoadError
+from harness.driver.load import LoadError
 
 API = "/console/api/v1"
 HEADERS = {"Content-Type": "application/json"}

@@ -3,11 +3,11 @@
 import dataclasses
 import statistics
 
-from harness import rows
 from harness.clients import Result
-from harness.rows import Metric, Row
+from harness.report import rows
+from harness.report.rows import Metric, Row
+from harness.report.targets import Basis
 from harness.sizes import FULL
-from harness.targets import Basis
 
 OTHERS_SHARE_MAX = 0.10
 STEAL_SHARE_MAX = 0.02

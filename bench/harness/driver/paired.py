@@ -8,8 +8,8 @@ import signal
 import statistics
 from collections.abc import Callable
 
-from driver import load, scenarios, table
-from driver.garam import Garam
+from harness.driver import load, scenarios, table
+from harness.driver.garam import Garam
 
 RTT_WINDOW = scenarios.Window(settle_s=0.05, seconds=0.25)
 PRODUCE_WINDOW = scenarios.Window(settle_s=0.05, seconds=0.4)

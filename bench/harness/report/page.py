@@ -3,9 +3,9 @@
 import html
 import itertools
 
-from harness import plots, rows, summary, text
 from harness.clients import Result
-from harness.summary import Line
+from harness.report import plots, rows, summary, text
+from harness.report.summary import Line
 
 STYLE = """
 :root { color-scheme: light dark; --text: #1c2330; --weak: #5d6878; --line: #d9dee6; --paper: #fff;

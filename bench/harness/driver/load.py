@@ -3,7 +3,7 @@
 import json
 import subprocess
 
-from driver import paths, tls
+from harness.driver import paths, tls
 
 
 class LoadError(Exception):

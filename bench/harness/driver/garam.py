@@ -2,9 +2,9 @@
 
 import subprocess
 
-from driver import paths
-from driver.cluster import Cluster
-from driver.kafka import LONG_MAX
+from harness.driver import paths
+from harness.driver.cluster import Cluster
+from harness.driver.kafka import LONG_MAX
 from tools.cluster import properties
 from tools.cluster.readiness import StartError
 

@@ -8,8 +8,8 @@ import dataclasses
 import time
 from collections.abc import Callable
 
-from driver import load, procfs
-from driver.cluster import Cluster
+from harness.driver import load, procfs
+from harness.driver.cluster import Cluster
 
 #: A JVM is warm for a load if its compilers use less than this share of its CPU time.
 COMPILER_SHARE_MAX = 0.05

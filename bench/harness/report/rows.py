@@ -4,8 +4,8 @@ import dataclasses
 from collections.abc import Iterator
 
 from harness.clients import STOCK_CLIENTS
+from harness.report.targets import Target, at_least, at_most, beats_kafka, near_floor
 from harness.sizes import FULL, Size
-from harness.targets import Target, at_least, at_most, beats_kafka, near_floor
 from harness.trial import MODES
 
 

@@ -2,12 +2,11 @@
 
 import statistics
 
-from driver import table
-
-from harness import summary
 from harness.clients import Result
-from harness.summary import Line
-from harness.targets import Basis
+from harness.driver import table
+from harness.report import summary
+from harness.report.summary import Line
+from harness.report.targets import Basis
 
 HEADINGS = ("scenario", "what", "unit", "Kafka", "Garam", "times better", "floor", "target", "met")
 LEGEND = ("A value is a median with [lowest..highest]. P acknowledges before fsync, and F after fsync. "

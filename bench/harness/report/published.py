@@ -4,12 +4,11 @@ import csv
 import io
 import re
 
-from driver import table
-
-from harness import plots, summary, text
 from harness.clients import Result
-from harness.rows import Metric, Row
-from harness.summary import Line
+from harness.driver import table
+from harness.report import plots, summary, text
+from harness.report.rows import Metric, Row
+from harness.report.summary import Line
 
 SERIES = ("kafka", "garam", "times_better", "floor")
 STATISTICS = ("", "_lowest", "_highest")  # A column without a suffix has the median.
