@@ -3,11 +3,11 @@
 import statistics
 
 
-def number(value):
+def number(value, separator=","):
     if value is None:
         return "-"
     if value >= 100:
-        return f"{value:,.0f}"
+        return f"{value:{separator}.0f}"
     return f"{value:.3g}"
 
 

@@ -3,6 +3,7 @@
 import csv
 import io
 import re
+import statistics
 
 from harness.clients import Result
 from harness.driver import table
@@ -52,6 +53,12 @@ SHOWN = {
 }
 
 
+def statistics_of(samples: list[float]) -> list[str]:
+    """One cell for each of STATISTICS. A single sample has no range."""
+    values = [statistics.median(samples), min(samples), max(samples)] if len(samples) > 1 else samples
+    return [table.number(value, separator="") for value in values] + [""] * (len(STATISTICS) - len(values))
+
+
 def data_of(results: Result) -> str:
     """The data file of a run, with the digits that its table shows."""
     file = io.StringIO()
@@ -60,8 +67,7 @@ def data_of(results: Result) -> str:
     for line in summary.lines_of(results):
         cells = [line.section, line.row.title, line.row.metric.unit]
         for name in SERIES:
-            numbers = re.split(r" \[|\.\.", table.spread(getattr(line, name)).rstrip("]").replace(",", ""))
-            cells += ["", "", ""] if numbers == ["-"] else [*numbers, "", ""][:3]
+            cells += statistics_of(getattr(line, name))
         writer.writerow([*cells, str(line.row.target or ""), text.verdict(line)])
     return file.getvalue()
 
