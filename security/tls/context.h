@@ -84,7 +84,7 @@ class ContextSource {
 
   int64_t WallMs() const;
   absl::Status Install(std::shared_ptr<const Context> context, const Settings& settings,
-                       Successor successor);
+                       Successor successor) ABSL_EXCLUSIVE_LOCKS_REQUIRED(load_mutex_);
 
   const Role role_;
   const Clock* const clock_;

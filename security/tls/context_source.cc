@@ -49,12 +49,12 @@ absl::StatusOr<std::shared_ptr<ContextSource>> ContextSource::Open(Role role, Se
 }
 
 std::shared_ptr<const Context> ContextSource::current() const {
-  const std::lock_guard lock(current_mutex_);
+  const MutexLock lock(current_mutex_);
   return current_;
 }
 
 absl::StatusOr<bool> ContextSource::Reload() {
-  const std::lock_guard lock(load_mutex_);
+  const MutexLock lock(load_mutex_);
   absl::StatusOr<StoreFiles> files = ReadStoreFiles(settings_);
   if (rejected_.has_value() && *rejected_ == files &&
       !(retry_at_ms_ && *retry_at_ms_ <= WallMs())) {
@@ -76,7 +76,7 @@ absl::StatusOr<bool> ContextSource::Reload() {
 }
 
 absl::Status ContextSource::Replace(Settings settings, Successor successor) {
-  const std::lock_guard lock(load_mutex_);
+  const MutexLock lock(load_mutex_);
   ASSIGN_OR_RETURN(StoreFiles files, ReadStoreFiles(settings));
   ASSIGN_OR_RETURN(const auto context, Context::Make(role_, settings, files, current().get()));
   RETURN_IF_ERROR(Install(context, settings, successor));
@@ -100,7 +100,7 @@ absl::Status ContextSource::Install(std::shared_ptr<const Context> context,
   }
   rejected_.reset();
   retry_at_ms_.reset();
-  const std::lock_guard lock(current_mutex_);
+  const MutexLock lock(current_mutex_);
   current_.swap(context);  // The previous context is freed outside the lock.
   return absl::OkStatus();
 }
