@@ -16,6 +16,7 @@ include(GaramCompiler)
 include(GaramDependencies)
 include(GaramStatic)
 include(GaramTargets)
+include(GaramUnbuiltSources)
 
 add_subdirectory(common)
 add_subdirectory(security)
@@ -31,5 +32,6 @@ add_subdirectory(bench)
 
 enable_testing()
 add_subdirectory(tests)
+garam_reject_unbuilt_sources()
 
 include(GaramPackage)

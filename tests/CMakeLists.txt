@@ -8,6 +8,9 @@ add_subdirectory(nemesis)
 # Hostile bytes are for sanitizers to judge.
 if(GARAM_ASAN OR GARAM_FUZZ)
   add_subdirectory(fuzz)
+else()
+  garam_sources(fuzz_sources fuzz/)
+  garam_allow_unbuilt(${fuzz_sources})
 endif()
 # The rest runs for a second or two: optimizing it takes longer than that. Not so under TSan.
 if(NOT GARAM_TSAN AND NOT GARAM_FUZZ)
