@@ -2,6 +2,7 @@
 """Checks the includes of the C++ source against layers.py. Tests may include anything.
 
 - Every source belongs to a module of LAYERS, and includes only what the module's row allows.
+- An include names a file of the project by its path from the root.
 - Only the users in LIBRARIES include a large library.
 - Neither the rows of LAYERS nor the includes between any directories form a cycle.
 - The drawings in docs/architecture.md show LAYERS. With --drawings, this script prints them.
@@ -43,6 +44,11 @@ def is_among(path, users):
     return any(path.startswith((user + "/", user + ".", user + "_")) for user in users)
 
 
+def is_indirect(source, target, quoted):
+    """Whether the include can reach a file by another name than its path from the root."""
+    return not {"", ".", ".."}.isdisjoint(target.split("/")) or (quoted and (source.parent / target).is_file())
+
+
 def check_file(root, source, errors, users, edges):
     path = source.relative_to(root).as_posix()
     home = module_of(path)
@@ -56,9 +62,11 @@ def check_file(root, source, errors, users, edges):
             errors.append(f"{where}: {library[0]} may be included only in {', '.join(library[2])}: {target}")
         elif library:
             users[library[0]].setdefault(path, where)
-        if module_of(target) is None:
+        if is_indirect(source, target, quoted):
+            errors.append(f"{where}: {target} must be named by its path from the root")
+        elif module_of(target) is None:
             # The headers of libraries may be quoted too. Garam's are named from the root.
-            if quoted and ("/" not in target or (root / target).exists()):
+            if (quoted and "/" not in target) or (root / target).is_file():
                 errors.append(f'{where}: "{target}" is not in a directory of the LAYERS table')
         elif not may_include(home, target):
             errors.append(f"{where}: {home} may not include {target}")
