@@ -25,12 +25,17 @@ OUTPUT = ("-o", "-MF", "-MT")
 PRECOMPILED = ("-include", "-Xclang")
 
 
-def folder_of(source, build, root):
-    """The folder of the tree that a compiled file stands for, or None. Of sources that are compiled
-    together the file is in the build directory: DIRECTORY/TARGET.unity.cc."""
+def folders_of(source, build, root):
+    """The directories of the tree whose sources a compiled file has.
+
+    DIRECTORY/TARGET.unity.cc in the build directory includes a target's sources. Those outside
+    DIRECTORY do not count: tests compile some of the product's sources again, with other flags."""
     if not source.is_relative_to(build):
-        return source.parent.relative_to(root).as_posix() if source.is_relative_to(root) else None
-    return source.parent.relative_to(build).as_posix() if source.name.endswith(".unity.cc") else None
+        return {source.parent.relative_to(root).as_posix()} if source.is_relative_to(root) else set()
+    if not source.name.endswith(".unity.cc"):
+        return set()
+    included = map(pathlib.Path, header_chains.INCLUDE.findall(source.read_text()))
+    return {path.parent.as_posix() for path in included if path.is_relative_to(source.parent.relative_to(build))}
 
 
 def flags_in(entry):
@@ -49,11 +54,11 @@ def flags_by_folder(build, root):
     """folder -> compiler and flags of one source there."""
     found = {}
     for entry in json.loads((build / "compile_commands.json").read_text()):
-        folder = folder_of(pathlib.Path(entry["directory"], entry["file"]), build, root)
         flags = flags_in(entry)
-        # The longest list sees the most include directories.
-        if folder is not None and len(flags) > len(found.get(folder, [])):
-            found[folder] = flags
+        for folder in folders_of(pathlib.Path(entry["directory"], entry["file"]), build, root):
+            # The longest list sees the most include directories.
+            if len(flags) > len(found.get(folder, [])):
+                found[folder] = flags
     return found
 
 
