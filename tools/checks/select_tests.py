@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Selects tests for ./dev check and ./dev test NAME. Prints one selection a line."""
 import argparse
+import functools
 import json
 import pathlib
 import re
@@ -15,20 +16,21 @@ E2E = ROOT / "tests" / "e2e"
 # These end-to-end files run after every change.
 ALWAYS = "readme kcat_round_trip"
 # The end-to-end tests for a path that begins with the key. The longest key counts. A name that ends in a slash is a
-# directory of tests/e2e/. Any other name is a file, without test_ and .py.
+# directory of tests/e2e/. Any other name is a file, without test_ and .py, and may have a `*`.
 END_TO_END = {
     "broker/": "failover metadata start stop",
-    "broker/app/": "startup/ emptied_voters two_shards",
-    "broker/asio/": "bad_input small_requests two_shards",
+    "broker/app/": "startup/ bad_input clients emptied_voters failover two_shards",
+    "broker/asio/": "bad_input clients failover small_requests two_shards",
     "broker/cluster/": "majority_loss/ replication/ addresses degraded layouts metadata upgrade",
     "broker/cluster_metrics/": "monitoring/",
     "broker/config/": "config/ jmx_exporter layouts released_settings security_images start",
     "broker/console/": "console/",
     "broker/gateway/": "protocol/ authorization clients logins secure_clients",
     "broker/gateway/handlers/": "applications/ admin authorization commands",
-    "broker/gateway/handlers/records/": "protocol/ authorization backup clients",
-    "broker/gateway/handlers/share/": "share_groups/ authorization",
-    "broker/gateway/handlers/transactions/": "transactions/ authorization",
+    "broker/gateway/handlers/records/": "protocol/ authorization backup beginners_errors clients commands "
+                                        "transaction_errors",
+    "broker/gateway/handlers/share/": "share_groups/ admin authorization clients commands",
+    "broker/gateway/handlers/transactions/": "transactions/ admin authorization clients commands",
     "broker/gateway/share_": "share_groups/",
     "broker/http/": "console/ http_security jmx_exporter metrics",
     "broker/partition/": "transactions/ compaction idempotence log_start nearby_reads read_only upgrade",
@@ -44,8 +46,9 @@ END_TO_END = {
     "cli/experiment/": "experiment",
     "cli/garam/": "garam_commands/ beginners_errors security_commands share_group_admin",
     "cli/garam/backup/": "backup/",
-    "cli/garam/cluster/": "majority_loss/ balance garam",
-    "cli/garam/records/": "garam_commands/ console_dead_letters",
+    "cli/garam/cluster/": "majority_loss/ balance beginners_errors garam garam_group garam_records security_commands",
+    "cli/garam/records/": "garam_commands/ beginners_errors security_commands",
+    "cli/garam/records/dlq": "garam_commands/ console_dead_letters*",
     "cli/kafka/": "kafka_commands/ security_commands",
     "client/": "garam_commands/ kafka_commands/",
     "client/admin/": "console/ garam_commands/ command_parity one_truth security_commands share_group_admin",
@@ -92,15 +95,38 @@ def files_named(name: str) -> list[pathlib.Path]:
     return list(E2E.glob(f"{name}test_*.py" if name.endswith("/") else f"*/test_{name}.py"))
 
 
+@functools.cache
+def imports_of(file: pathlib.Path) -> list[str]:
+    return [name for _, name in check_test_imports.imported_names(file)]
+
+
+def importers_of(module: pathlib.Path) -> set[pathlib.Path]:
+    """The files in tests/e2e/ that import a support module, directly or through other modules."""
+    files = list(E2E.rglob("*.py"))
+    found: set[pathlib.Path] = set()
+    pending = [module]
+    while pending:
+        prefix = ".".join(pending.pop().relative_to(E2E).with_suffix("").parts).removesuffix(".__init__") + "."
+        direct = {file for file in files if any(f"{name}.".startswith(prefix) for name in imports_of(file))}
+        pending += direct - found
+        found |= direct
+    return found
+
+
 def files_using(path: pathlib.Path) -> list[pathlib.Path]:
-    """For a path in tests/e2e/: the test file itself, the files that import a support module, or a subject's files."""
+    """The test files that depend on a path in tests/e2e/.
+
+    All tests of a subject depend on the other files in its directory, such as a conftest.py.
+    """
     if path.match("test_*.py"):
         return [path] if path.exists() else []
-    parts = path.relative_to(E2E).with_suffix("").parts
-    if parts[0] != "support":
-        return files_named(f"{parts[0]}/")
-    return [file for file in files_named("*/")
-            if any(f"{name}.".startswith(".".join(parts) + ".") for _, name in check_test_imports.imported_names(file))]
+    if path == E2E / "conftest.py":
+        return files_named("*/")
+    directory = path.relative_to(E2E).parts[0]
+    if directory != "support":
+        return files_named(f"{directory}/")
+    return [file for user in importers_of(path) if not user.is_relative_to(E2E / "support")
+            for file in files_using(user)]
 
 
 def end_to_end_files(changed: Iterable[str]) -> list[str]:
