@@ -2,6 +2,7 @@
 """The checks' own tests: a small bad tree makes each of them fail, a good one passes."""
 import json
 import pathlib
+import subprocess
 import tempfile
 import unittest
 import unittest.mock
@@ -71,6 +72,23 @@ class Layering(Tree):
 
     def test_refuses_a_quoted_include_of_no_folder(self):
         self.assertEqual(1, len(self.complaints("raft/core.cc", '#include "core.h"\n')))
+
+    def test_refuses_an_include_with_a_dot_or_an_empty_component(self):
+        for name in ('"raft/../storage/log/log.h"', '"../storage/log/log.h"', '"./storage/log/log.h"',
+                     "<common/../storage/log/log.h>", '"storage//compaction/key_map.h"'):
+            self.assertEqual([f"storage/a.cc:1: {name[1:-1]} must be named by its path from the root"],
+                             self.complaints("storage/a.cc", f"#include {name}\n"))
+
+    def test_refuses_an_include_relative_to_the_source(self):
+        self.write("storage/compaction/key_map.h", "")
+        self.assertEqual(["storage/a.cc:1: compaction/key_map.h must be named by its path from the root"],
+                         self.complaints("storage/a.cc", '#include "compaction/key_map.h"\n'))
+
+    def test_refuses_a_file_outside_the_table_but_not_a_library(self):
+        self.write("tests/sim/simulation.h", "")
+        for name in ('"tests/sim/simulation.h"', "<tests/sim/simulation.h>"):
+            self.assertEqual(1, len(self.complaints("raft/core.cc", f"#include {name}\n")), name)
+        self.assertEqual([], self.complaints("raft/core.cc", '#include <vector>\n#include "absl/status/status.h"\n'))
 
     def test_keeps_grpc_in_control(self):
         self.assertEqual([], self.complaints("broker/peers/grpc/a.cc", "#include <grpcpp/grpcpp.h>\n"))
@@ -244,14 +262,57 @@ class Headers(Tree):
 
     def test_takes_the_flags_of_sources_that_are_compiled_together(self):
         self.source = "build/common/a.unity.cc"
+        self.write(self.source, '#include "common/a.cc"\n')
         self.flags = "-DNAME=int"
         self.assertEqual([], self.complaints(a="#pragma once\nNAME F();\n"))
+
+    def test_a_directory_has_the_flags_of_the_unit_that_includes_its_sources(self):
+        units = {"broker/peers/auth": ("broker/peers/auth/a.cc", "-DASIO"),
+                 "broker/peers/control": ("broker/peers/grpc/a.cc", "-DGRPC -DLONGER"),
+                 "tests/sim/mutated": ("broker/peers/auth/a.cc", "-DMUTATIONS -DLONGER")}
+        build, entries = self.root / "build", []
+        for unit, (source, flags) in units.items():
+            file = f"{unit}.unity.cc"
+            self.write(f"build/{file}", f'#include "{source}"\n')
+            entries.append({"directory": str(build), "file": file, "command": f"c++ {flags} -c {file}"})
+        self.write("build/compile_commands.json", json.dumps(entries))
+        self.assertEqual({"broker/peers/auth": ["c++", "-DASIO"], "broker/peers/grpc": ["c++", "-DGRPC", "-DLONGER"]},
+                         check_headers.flags_by_folder(build, self.root))
 
     def test_looks_again_when_an_included_header_changed(self):
         self.assertEqual([], self.complaints(
             a='#pragma once\n#include "common/b.h"\nB F();\n', b="#pragma once\nstruct B {};\n"))
         self.write("common/b.h", "#pragma once\nstruct C {};\n")
         self.assertEqual(1, len(self.complaints()))
+
+
+class UnbuiltSources(Tree):
+    def configure(self, *files):
+        """Configures a project that builds two sources and exempts a third. `files` are added to it."""
+        self.write("CMakeLists.txt", f"""
+            cmake_minimum_required(VERSION 3.25)
+            project(example NONE)
+            include("{select_tests.ROOT}/cmake/GaramUnbuiltSources.cmake")
+            add_subdirectory(raft)
+            garam_reject_unbuilt_sources()""")
+        self.write("raft/CMakeLists.txt", """
+            add_custom_target(raft SOURCES relative.cc ${CMAKE_CURRENT_SOURCE_DIR}/absolute.cc)
+            garam_allow_unbuilt(fuzzer.cc)""")
+        for name in ("raft/relative.cc", "raft/absolute.cc", "raft/fuzzer.cc", *files):
+            self.write(name, "")
+        return subprocess.run(["cmake", "-G", "Ninja", "-S", self.root, "-B", self.root / "out/release"],
+                              capture_output=True, text=True, check=False)
+
+    def test_passes_built_exempt_hidden_and_generated_sources(self):
+        run = self.configure("build/a.cc", "out/debug/a.cc", ".cache/a.cc", "raft/.venv/a.cc")
+        self.assertEqual(0, run.returncode, run.stderr)
+
+    def test_refuses_each_source_that_no_target_has(self):
+        names = ["a.cc", "raft/a.cc", "raft/new/main.cc", "new/a.cc"]
+        run = self.configure(*names)
+        self.assertNotEqual(0, run.returncode)
+        self.assertCountEqual([str(self.root / name) for name in names],
+                              [word for word in run.stderr.split() if word.endswith(".cc")])
 
 
 class NewFiles(Tree):
@@ -312,6 +373,32 @@ class Selection(Tree):
         self.assertIn("monitoring", self.selected("tests/e2e/monitoring/alerts_test.yml"))
         self.assertIn("layouts", self.selected("tests/e2e/support/zookeeper.py"))
         self.assertNotIn("stop", self.selected("tests/e2e/support/zookeeper.py"))
+
+    def test_a_support_module_selects_the_files_that_use_it_indirectly(self):
+        files = {"support/inner.py": "import support.outer", "support/outer.py": "from support.inner import f",
+                 "support/web/__init__.py": "", "conftest.py": "from support import cluster",
+                 "a/test_outer.py": "from support import outer", "a/test_plain.py": "",
+                 "b/conftest.py": "from support.web import browser", "b/test_page.py": "",
+                 "support/web/browser.py": "from support import tab"}
+        for name, text in files.items():
+            self.write(f"tests/e2e/{name}", text)
+        with unittest.mock.patch.multiple(select_tests, ROOT=self.root, E2E=self.root / "tests/e2e"):
+            self.assertEqual(["outer"], self.selected("tests/e2e/support/inner.py"))
+            for name in ("support/tab.py", "support/web/__init__.py", "b/conftest.py"):
+                self.assertEqual(["page"], self.selected(f"tests/e2e/{name}"), name)
+            for name in ("support/cluster.py", "conftest.py"):
+                self.assertEqual(["outer", "page", "plain"], self.selected(f"tests/e2e/{name}"), name)
+
+    def test_the_event_loops_select_every_file_with_a_case_for_two_shards(self):
+        for path in ("broker/app/broker_process.cc", "broker/asio/shard_loop.cc"):
+            self.assertLessEqual(set(self.selected("tests/e2e/support/shards.py")), set(self.selected(path)), path)
+
+    def test_commands_and_handlers_select_their_tests_in_other_subjects(self):
+        for path, names in (("cli/garam/cluster/topic.cc", "beginners_errors garam_group security_commands"),
+                            ("cli/garam/records/dlq.cc", "console_dead_letters console_dead_letters_once"),
+                            ("broker/gateway/handlers/share/share_fetch.cc", "admin clients commands"),
+                            ("broker/gateway/handlers/transactions/end_txn.cc", "admin clients commands")):
+            self.assertLessEqual(set(names.split()), set(self.selected(path)), path)
 
     def test_every_key_of_the_table_matches_a_file(self):
         self.assertEqual([], [key for key in select_tests.END_TO_END if not any(select_tests.ROOT.glob(f"{key}*"))])
