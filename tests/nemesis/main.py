@@ -26,6 +26,7 @@ from faults import Nemesis  # noqa: E402
 from operations import runner  # noqa: E402
 from recovery import FinalReader, NoRecovery, bring_home, wait_back  # noqa: E402
 from secured import Secured  # noqa: E402
+from tools.cluster import wire  # noqa: E402
 
 SEGMENT_BYTES = 1 << 20
 
@@ -77,7 +78,7 @@ class Run:
         self.cluster = NemesisCluster(self.folder, self.means, self.options.minutes)
         try:
             self._with_cluster()
-        except (NoRecovery, AssertionError, subprocess.TimeoutExpired, OSError) as error:
+        except (NoRecovery, AssertionError, wire.MalformedResponse, subprocess.TimeoutExpired, OSError) as error:
             self.problems.append(f"no recovery: {type(error).__name__}: {error}")
             self.tell(self.problems[-1])
         finally:
