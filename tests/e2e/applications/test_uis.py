@@ -83,7 +83,7 @@ def watched(shared):
 
 
 def complaints(calls):
-    """The calls with an unexpected result. A call that waits for the dead broker ends with the client's timeout."""
+    """The calls with an unexpected result. A slow call that succeeds is not among them."""
     return [(name, went) for name, _, went in calls if not went.startswith(EXPECTED_ERRORS.get(name, "ok"))]
 
 

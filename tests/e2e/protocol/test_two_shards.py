@@ -10,7 +10,9 @@ def test_each_broker_has_the_configured_event_loops(healthy, broker_settings):
         threads = pathlib.Path(f"/proc/{broker.process.pid}/task").glob("*/comm")
         names = [thread.read_text().strip() for thread in threads]
         loops = sorted(name for name in names if name.startswith("garam-shard-"))
-        assert loops == [f"garam-shard-{number}" for number in range(broker_settings.get("garam.shards", len(loops)))]
+        assert loops
+        count = broker_settings.get("garam.shards", len(loops))  # The default depends on the machine.
+        assert loops == sorted(f"garam-shard-{number}" for number in range(count))
 
 
 def test_the_environment_sets_the_shards_unless_the_test_does(make_cluster, monkeypatch):
