@@ -10,18 +10,12 @@ from collections.abc import Iterator
 from harness.driver import load, procfs, scenarios
 from harness.driver.cluster import Cluster
 from harness.trial import Trial
+from tools.cluster import wire
 
 TIMEOUT_S = 120
 RATE = 1000
-
-
-def request(api_key: int, version: int, body: bytes = b"") -> bytes:
-    payload = struct.pack(">hhih", api_key, version, 0, -1) + body
-    return struct.pack(">i", len(payload)) + payload
-
-
-#: ApiVersions, and Metadata without topics.
-GREETING = request(18, 0) + request(3, 4, struct.pack(">i?", 0, False))
+GREETING = (wire.request_frame("ApiVersions", 0)
+            + wire.request_frame("Metadata", 4, topics=[], allow_auto_topic_creation=False))
 
 
 def count_frames(received: bytes) -> int:

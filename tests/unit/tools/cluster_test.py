@@ -69,6 +69,10 @@ class WireTest(unittest.TestCase):
         self.assertEqual(codec.encode_request("DeleteGroups", 1, {"groups_names": ["a"]}), b"\0\0\0\1\0\1a")
         self.assertEqual(codec.encode_request("DeleteGroups", 2, {"groups_names": ["a"]}), b"\0\2\2a\0")
 
+    def test_a_frame_has_its_size_and_a_header(self) -> None:
+        self.assertEqual(wire.request_frame("Metadata", 4, topics=[], allow_auto_topic_creation=False),
+                         bytes.fromhex("0000000f 0003 0004 00000000 ffff 00000000 00"))
+
     def test_a_field_of_another_version_is_rejected(self) -> None:
         self.assertRaises(TypeError, codec.encode_request, "FindCoordinator", 0, {"key_type": 1})
 

@@ -6,14 +6,14 @@
 """
 from tools.cluster.wire.codec import Message, api_key
 from tools.cluster.wire.connection import (CLIENT_ID, Connection, ConnectionLost, Metadata, Partition, Produced,
-                                           only_partition)
+                                           only_partition, request_frame)
 from tools.cluster.wire.encoding import MalformedResponse, Reader, array, string
 from tools.cluster.wire.record_batches import (CODECS, Batch, batch, batch_of, batches, crc32c, crc_is_right, record,
                                                records)
 
 __all__ = ["CLIENT_ID", "CODECS", "Batch", "Connection", "ConnectionLost", "MalformedResponse", "Message", "Metadata",
            "Partition", "Produced", "Reader", "api_key", "array", "batch", "batch_of", "batches", "crc32c",
-           "crc_is_right", "only_partition", "record", "records", "string"]
+           "crc_is_right", "only_partition", "record", "records", "request_frame", "string"]
 
 GROUP, TRANSACTION = 0, 1  # The kinds of coordinators.
 

@@ -71,6 +71,16 @@ def only_partition(topics: list[Message], field: str = "partitions") -> Message:
     return dict(partition)
 
 
+def _frame(key: int, version: int, correlation: int, client_id: str | bytes | None, body: bytes) -> bytes:
+    data = struct.pack(">hhi", key, version, correlation) + string(client_id) + body
+    return struct.pack(">i", len(data)) + data
+
+
+def request_frame(api: str, version: int, /, **fields: Any) -> bytes:
+    """A whole request, for a caller that has its own sockets. It has correlation ID 0 and no client ID."""
+    return _frame(api_key(api), version, 0, None, encode_request(api, version, fields))
+
+
 class Connection:
     def __init__(self, port: int, host: str = HOST, timeout: float = 10.0) -> None:
         try:
@@ -111,8 +121,7 @@ class Connection:
     def send_body(self, key: int, version: int, body: bytes) -> int:
         """Sends a valid header and then `body`. Returns the correlation ID."""
         self._correlation += 1
-        frame = struct.pack(">hhi", key, version, self._correlation) + string(self.client_id) + body
-        self.send_raw(struct.pack(">i", len(frame)) + frame)
+        self.send_raw(_frame(key, version, self._correlation, self.client_id, body))
         return self._correlation
 
     def send_raw(self, data: bytes) -> None:
