@@ -34,6 +34,7 @@ constexpr std::string_view kPrincipalBuilderClasses[] = {
     "org.apache.kafka.common.security.auth.DefaultPrincipalBuilder",
 };
 constexpr char kClientAuthKey[] = "ssl.client.auth";
+constexpr char kKeyFileKey[] = "ssl.key.location";
 
 class SecurityLoader {
  public:
@@ -178,13 +179,24 @@ absl::Status SecurityLoader::LoadTls(const std::string& name, ListenerSecuritySe
   const bool has_own_store = settings_.Lookup(ListenerKey(name, "ssl.keystore.location")) ||
                              settings_.Lookup(ListenerKey(name, "ssl.keystore.key"));
   const auto lookup = [&](std::string_view key) {
-    // As in Kafka, the broker's ssl.client.auth does not apply to SASL_SSL. Bitnami's key file
+    // As in Kafka, the broker's ssl.client.auth does not apply to SASL_SSL. A key file
     // belongs to the broker's key store.
     const bool own_only = (key == kClientAuthKey && UsesSasl(listener.protocol)) ||
-                          (key == "ssl.key.location" && has_own_store);
+                          (key == kKeyFileKey && has_own_store);
     return settings_.Lookup(own_only ? ListenerKey(name, key) : KeyFor(name, key));
   };
-  absl::StatusOr<tls::Settings> loaded = tls::SettingsOf(lookup);
+  // librdkafka has a key of this name, so a broker's file may contain it by mistake.
+  const bool ignores_key_file =
+      lookup(kKeyFileKey) &&
+      (!lookup("ssl.keystore.location") ||
+       !absl::EqualsIgnoreCase(lookup("ssl.keystore.type").value_or(""), "PEM"));
+  if (ignores_key_file) {
+    Warn(KeyFor(name, kKeyFileKey),
+         "ignored without ssl.keystore.location and ssl.keystore.type=PEM");
+  }
+  absl::StatusOr<tls::Settings> loaded = tls::SettingsOf([&](std::string_view key) {
+    return key == kKeyFileKey && ignores_key_file ? std::nullopt : lookup(key);
+  });
   if (!loaded.ok()) return ErrorAt(absl::StrCat("listener ", name, ": "), loaded.status());
   listener.tls = *std::move(loaded);
   if (listener.tls.keystore_location.empty() && listener.tls.keystore_key.empty()) {

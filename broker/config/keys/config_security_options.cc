@@ -40,7 +40,8 @@ constexpr std::array kSecurityOptions = {
                  "The password of the key; default: the password of the key store"},
     ConfigOption{"ssl.key.location", kString, nullptr,
                  "The PEM file with the broker's key, if ssl.keystore.location has only the "
-                 "certificate chain"},
+                 "certificate chain. It needs ssl.keystore.type=PEM, and does not apply to a "
+                 "listener with its own key store."},
     ConfigOption{"ssl.keystore.type", kString, "JKS",
                  "The format of the key store; Garam recognizes it by the file's content"},
     ConfigOption{"ssl.keystore.key", kPassword, nullptr,

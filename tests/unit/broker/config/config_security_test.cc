@@ -64,10 +64,17 @@ TEST_F(ConfigSecurityTest, AListenersOwnKeyOverridesTheBrokers) {
 }
 
 TEST_F(ConfigSecurityTest, TheKeyMayHaveAFileOfItsOwn) {
-  const std::string file =
-      Secured("ssl.key.location=/all.key\nlistener.name.cert_only.ssl.key.location=/own.key");
+  const std::string file = Secured(
+      "ssl.keystore.type=PEM\nssl.key.location=/all.key\nlistener.name.cert_only.ssl.key.location=/"
+      "own.key");
   EXPECT_EQ(ListenerOf("OUT", file).tls.key_location, "/all.key");
   EXPECT_EQ(ListenerOf("CERT_ONLY", file).tls.key_location, "/own.key");
+}
+
+TEST_F(ConfigSecurityTest, AKeyFileBesideAJavaKeyStoreIsIgnoredWithAWarning) {
+  const std::string file = Secured("ssl.key.location=/client.key");
+  EXPECT_EQ(ListenerOf("OUT", file).tls.key_location, "");
+  EXPECT_THAT(WarningsOf(file), testing::Contains(testing::HasSubstr("ssl.keystore.type=PEM")));
 }
 
 // The loader drops a key that the registry lacks, before the TLS settings are read.
