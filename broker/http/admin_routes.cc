@@ -71,8 +71,9 @@ void Drain(Broker& broker, NodeId node, HttpDone done) {
       PlanDrain(*broker.image(), broker.live_brokers(), node, random);
   if (!moves.ok()) {
     const bool unknown = ErrcOf(moves.status()) == Errc::kBrokerIdNotRegistered;
+    const unsigned refusal = absl::IsUnavailable(moves.status()) ? 503 : 409;
     return std::move(done)(
-        {.status = unknown ? 404U : 409U, .body = absl::StrCat(moves.status().message(), "\n")});
+        {.status = unknown ? 404U : refusal, .body = absl::StrCat(moves.status().message(), "\n")});
   }
   LogInfo("broker {} is being drained: {} partitions will be moved", node.value(), moves->size());
   if (moves->empty()) return std::move(done)(AnswerOfDrain({}));

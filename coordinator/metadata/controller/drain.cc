@@ -42,7 +42,7 @@ absl::StatusOr<std::vector<MoveSpec>> PlanDrain(const MetadataImage& image,
   }
   if (live.contains(node) && image.FindBroker(node) != nullptr &&
       MayGetRestoredReplica(image, node)) {
-    return MakeError(Errc::kInvalidReplicationFactor,
+    return MakeError(Errc::kInvalidReplicationFactor, absl::StatusCode::kUnavailable,
                      absl::StrCat("broker ", node.value(),
                                   " cannot be drained yet: replication factors are being restored "
                                   "after a recovery; try again later, or stop the broker first"));

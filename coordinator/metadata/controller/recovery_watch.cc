@@ -85,10 +85,10 @@ void RecoveryWatch::Add(const GroupPlace& place, absl::StatusOr<std::string> com
   if (command.ok()) {
     failed_.erase(group);
     plan.commands.push_back(*std::move(command));
-  } else if (failed_.insert(group).second) {
-    plan.error.Update(MakeError(ErrcOf(command.status()),
-                                absl::StrCat("cannot recover partition ", place.topic->name, "-",
-                                             place.partition, ": ", command.status().message())));
+  } else if (plan.error.ok() && failed_.insert(group).second) {  // A later plan reports the next.
+    plan.error = MakeError(ErrcOf(command.status()),
+                           absl::StrCat("cannot recover partition ", place.topic->name, "-",
+                                        place.partition, ": ", command.status().message()));
   }
 }
 

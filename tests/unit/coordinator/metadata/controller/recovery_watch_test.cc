@@ -150,6 +150,7 @@ TEST_F(RecoveryWatchTest, AnEmptyBrokerIsNotDrainedWhileTheRestorationCouldFillI
   ASSERT_EQ(RemoveFenced(), 1U);
   const auto drain = [this] { return PlanDrain(*image_, live_, NodeId(4), random_).status(); };
   EXPECT_THAT(drain(), FailsWith(Errc::kInvalidReplicationFactor));
+  EXPECT_TRUE(absl::IsUnavailable(drain()));
   Stop({4});
   EXPECT_THAT(drain(), IsOk());
   Rejoin(1);
