@@ -9,6 +9,7 @@
 
 #include "client/backup/acl_plan.h"
 #include "client/core/current_reads.h"
+#include "client/core/hint.h"
 #include "client/requests/acls.h"
 
 namespace garam::backup {
@@ -62,17 +63,18 @@ std::optional<std::vector<client::User>> ReadSourceUsers(client::Client& source,
   return ItemsOrWarning(client::DescribeUsers(source), "users", meter);
 }
 
-std::optional<std::vector<Acl>> ReadCurrentSourceAcls(client::Client& source, Meter& meter) {
+absl::StatusOr<std::optional<std::vector<Acl>>> ReadCurrentSourceAcls(client::Client& source,
+                                                                      Meter& meter) {
   const absl::Status status = client::AwaitCurrentMetadata(source);
   // DescribeAcls needs the same right, so ReadSourceAcls reports a denial.
   if (status.ok() || client::CodeOf(status) == kafka::ErrorCode::kClusterAuthorizationFailed) {
     return ReadSourceAcls(source, meter);
   }
-  meter.Warn(
-      fmt::format("skipping the source's ACLs, because no controller confirms that they are up "
-                  "to date ({}); add them later with --only-acls",
-                  std::string(status.message())));
-  return std::nullopt;
+  return client::ErrorWithHint(
+      fmt::format("the topics are open, but have no ACLs, because no controller of the source "
+                  "confirms that its ACLs are up to date: {}",
+                  std::string(status.message())),
+      "Add them with --only-acls when the source has a controller, or with garam acl.");
 }
 
 std::vector<client::User> FindMissingCredentials(client::Client& destination,

@@ -22,9 +22,10 @@ namespace garam::backup {
 std::optional<std::vector<Acl>> ReadSourceAcls(client::Client& source, Meter& meter);
 std::optional<std::vector<client::User>> ReadSourceUsers(client::Client& source, Meter& meter);
 
-// ReadSourceAcls from a broker that has all committed metadata. Returns nothing if the source has
-// no controller to confirm that.
-std::optional<std::vector<Acl>> ReadCurrentSourceAcls(client::Client& source, Meter& meter);
+// ReadSourceAcls from a broker that has all committed metadata. Fails if the source has no
+// controller to confirm that.
+absl::StatusOr<std::optional<std::vector<Acl>>> ReadCurrentSourceAcls(client::Client& source,
+                                                                      Meter& meter);
 
 // The credentials of `users` that the destination lacks; all of them if it does not list its users.
 std::vector<client::User> FindMissingCredentials(client::Client& destination,

@@ -266,9 +266,9 @@ absl::StatusOr<SecurityReport> MigrateSecurity(Session& session, client::Client&
                          .is_selective = session.options().Has("topic")};
   for (const backup::Topic& topic : topics) scope.topics.emplace(topic.name, topic.name);
   // A cut-over can take long, and the source's broker may have been cut off in the meantime.
-  const std::optional<std::vector<Acl>> acls = session.options().Has("acls")
-                                                   ? backup::ReadCurrentSourceAcls(source, meter)
-                                                   : backup::ReadSourceAcls(source, meter);
+  ASSIGN_OR_RETURN(const std::optional<std::vector<Acl>> acls,
+                   session.options().Has("acls") ? backup::ReadCurrentSourceAcls(source, meter)
+                                                 : backup::ReadSourceAcls(source, meter));
   const std::vector<Acl> planned = backup::PlanAcls(acls.value_or(std::vector<Acl>()), scope);
   ASSIGN_OR_RETURN(SecurityReport report,
                    CopySecurity(session, planned, SourceUsers(source, meter), meter));

@@ -41,14 +41,15 @@ class CurrentSourceAclsTest : public testing::Test {
 
 TEST_F(CurrentSourceAclsTest, LeavesAPinnedBrokerThatHasFallenBehind) {
   EXPECT_THAT(ReadSourceAcls(client_, meter_), testing::Optional(testing::SizeIs(1)));
-  EXPECT_THAT(ReadCurrentSourceAcls(client_, meter_), testing::Optional(testing::IsEmpty()));
+  EXPECT_THAT(ReadCurrentSourceAcls(client_, meter_).value(),
+              testing::Optional(testing::IsEmpty()));
   EXPECT_EQ(warning_, "");
 }
 
-TEST_F(CurrentSourceAclsTest, SkipsTheAclsWithoutAController) {
+TEST_F(CurrentSourceAclsTest, FailsWithoutAController) {
   has_controller_ = false;
-  EXPECT_FALSE(ReadCurrentSourceAcls(client_, meter_).has_value());
-  EXPECT_THAT(warning_, testing::HasSubstr("--only-acls"));
+  EXPECT_THAT(ReadCurrentSourceAcls(client_, meter_).status().ToString(),
+              testing::HasSubstr("have no ACLs"));
 }
 
 }  // namespace
