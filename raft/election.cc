@@ -194,6 +194,7 @@ void Core::StartElection(Round round, MonoTime now) {
 
 void Core::CountVotes(MonoTime now) {
   Candidate& candidate = candidacy();
+  // The hard state does not change during a candidacy, so it has the vote of this term.
   const bool own_vote_stands = is_hard_state_durable() || Mutated(Mutation::kVoteRequestEarly);
   const bool sure = !in_doubt() || candidate.last_resort;
   if (!candidate.pre && own_vote_stands && sure) candidate.votes.insert(self());
@@ -290,7 +291,7 @@ void Core::BecomeLeader(MonoTime now) {
   options_.in_doubt = false;  // Elected by all: what is lost is lost, this log is the group's.
   RebuildProgress(now);
   if (options_.may_omit_noop && is_clean && KnowsLogCommitted()) {
-    MoveCommit(last_index(), now);
+    MoveCommit(last_index(), now);  // This member is a voter, so it does not step down.
   } else if (!Mutated(Mutation::kNoNoop)) {
     AppendNoop();  // Only an entry of our own term can commit what came before it (pitfall 1).
   }

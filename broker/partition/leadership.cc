@@ -323,7 +323,7 @@ void Leadership::AnnounceState() {
   state.group = context_.identity.group;
   state.term = core.term();
   state.leader = core.leader();
-  state.unclean = core.is_leader() && core.elected_uncleanly();
+  state.unclean = core.elected_uncleanly();
   // isr_version stays 0 until a new leader knows its ISR. Clients may already use that leader, and
   // see the previous ISR.
   if (core.is_leader() && confirmed_ && isr_.settled()) state.isr_version = isr_.version() + 1;

@@ -27,7 +27,7 @@ class RotatingClient {
 
   Client& get() { return *client_; }
 
-  // Changes to the next broker.
+  // Changes to the next broker. `state` is state_; the argument lets the compiler check the lock.
   void Rotate(const ShareConsumerState& state) ABSL_EXCLUSIVE_LOCKS_REQUIRED(state.mutex) {
     const std::vector<Endpoint>& bootstrap = state_.settings.client.bootstrap;
     std::set<Endpoint> all(bootstrap.begin(), bootstrap.end());

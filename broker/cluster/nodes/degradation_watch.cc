@@ -78,9 +78,11 @@ std::optional<NodeCondition> DegradationWatch::Beat(const std::set<NodeId>& peer
                         options_.lacks_space());
   const NodeCondition& condition = detector_.Tick(peers, now);
   if (detector_.BeginProbe(now)) options_.probe->Start();
+  {
+    const MutexLock lock(mutex_);
+    own_ = condition;
+  }
   Publish();
-  const MutexLock lock(mutex_);
-  own_ = condition;
   return condition;
 }
 
