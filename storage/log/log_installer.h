@@ -4,8 +4,8 @@
 //
 // Threads:   the log's executor, and that pool job.
 // Ownership: the constructor's references outlive it. `pending` counts the job.
-// Errors:    an error before the commit leaves the log unchanged. A later one fails the log, and
-//            the next Log::Open completes the installation.
+// Errors:    an error before the commit leaves the log unchanged. One during or after it fails the
+//            log, and the next Log::Open completes the installation if its plan is there.
 #pragma once
 
 #include <cstdint>

@@ -330,6 +330,30 @@ TEST_F(LogInstallTest, ALogThatContinuesAfterAFailedInstallKeepsItsLaterRecords)
   EXPECT_GT(continued, 0);
 }
 
+TEST_F(LogInstallTest, RecordsAfterAnInterruptedInstallSurviveAPowerLoss) {
+  MakeLeader();
+  for (int failing = 0;; ++failing) {
+    SCOPED_TRACE(failing);
+    StartOver();
+    MakeFollower();
+    std::unique_ptr<SegmentInstall> install = Begin();
+    ASSERT_TRUE(FetchAll(*install).ok());
+    fs_.SetFaults([left = failing](FakeFileSystem::Call call, const std::string&) mutable {
+      return call == FakeFileSystem::Call::kSyncDirectory && left-- == 0 ? EMFILE : 0;
+    });
+    const absl::Status installed = Install(std::move(install));
+    fs_.SetFaults(nullptr);
+    if (installed.ok()) break;
+    KillProcess();
+    Open();
+    term_ = Term(9);
+    Append("later", 1);
+    Crash();
+    Open();
+    EXPECT_EQ(Payloads().back(), "later");
+  }
+}
+
 TEST_F(LogInstallTest, ALogThatWasGivenUpForgetsWhatItWasGivenBefore) {
   MakeLeader();
   MakeFollower();
