@@ -202,7 +202,6 @@ absl::Status ImageTranslator::TranslateBitnamiStores() {
       SetDefault("ssl.keystore.location", FindCertificateFile("kafka.keystore" + suffix), kType) &&
       pem) {
     SetDefault("ssl.key.location", FindCertificateFile("kafka.keystore.key"), kType);
-    SetDefault("ssl.keystore.type", "PEM", kType);
   }
   ASSIGN_OR_RETURN(std::string trusted, VariableOrFile(kTrust));
   if (trusted.empty()) {

@@ -52,6 +52,7 @@ class SecurityLoader {
   absl::Status LoadAuthorizer();
   absl::Status CheckProblems(std::vector<std::string> problems);
   absl::StatusOr<std::map<std::string, SecurityProtocol>> ProtocolsInUse() const;
+  void DropStrayKeyFiles();
   absl::Status LoadTls(const std::string& name, ListenerSecuritySettings& listener);
   absl::Status LoadSasl(const std::string& name, ListenerSecuritySettings& listener);
   absl::Status LoadHttp();
@@ -92,6 +93,7 @@ absl::Status SecurityLoader::Load(std::vector<std::string> problems) {
   RETURN_IF_ERROR(CheckProblems(std::move(problems)));
   LoadLimits();
   ASSIGN_OR_RETURN(const auto protocols, ProtocolsInUse());
+  DropStrayKeyFiles();
   ASSIGN_OR_RETURN(image_, ApplyImageSecurity(sources_, protocols, settings_));
   for (auto& [name, listener] : security_.listeners) {
     WarnOfUnusedKeys(name, listener.protocol);
@@ -174,6 +176,21 @@ absl::StatusOr<std::map<std::string, SecurityProtocol>> SecurityLoader::Protocol
   return protocols;
 }
 
+// librdkafka has a key of the same name, so a broker's configuration may contain it by mistake.
+void SecurityLoader::DropStrayKeyFiles() {
+  for (const auto& [key, value] : settings_.Given()) {
+    if (!key.ends_with(kKeyFileKey)) continue;
+    const std::string prefix = key.substr(0, key.rfind(kKeyFileKey));
+    const auto lookup = [&](const std::string& name) {
+      return settings_.Lookup(prefix + name).value_or(settings_.Text(name));
+    };
+    const bool is_pem = absl::EqualsIgnoreCase(lookup("ssl.keystore.type"), "PEM");
+    if (is_pem && !lookup("ssl.keystore.location").empty()) continue;
+    Warn(key, "ignored without ssl.keystore.location and ssl.keystore.type=PEM");
+    settings_.Unset(key);
+  }
+}
+
 absl::Status SecurityLoader::LoadTls(const std::string& name, ListenerSecuritySettings& listener) {
   if (!UsesTls(listener.protocol)) return absl::OkStatus();
   const bool has_own_store = settings_.Lookup(ListenerKey(name, "ssl.keystore.location")) ||
@@ -185,18 +202,7 @@ absl::Status SecurityLoader::LoadTls(const std::string& name, ListenerSecuritySe
                           (key == kKeyFileKey && has_own_store);
     return settings_.Lookup(own_only ? ListenerKey(name, key) : KeyFor(name, key));
   };
-  // librdkafka has a key of this name, so a broker's file may contain it by mistake.
-  const bool ignores_key_file =
-      lookup(kKeyFileKey) &&
-      (!lookup("ssl.keystore.location") ||
-       !absl::EqualsIgnoreCase(lookup("ssl.keystore.type").value_or(""), "PEM"));
-  if (ignores_key_file) {
-    Warn(KeyFor(name, kKeyFileKey),
-         "ignored without ssl.keystore.location and ssl.keystore.type=PEM");
-  }
-  absl::StatusOr<tls::Settings> loaded = tls::SettingsOf([&](std::string_view key) {
-    return key == kKeyFileKey && ignores_key_file ? std::nullopt : lookup(key);
-  });
+  absl::StatusOr<tls::Settings> loaded = tls::SettingsOf(lookup);
   if (!loaded.ok()) return ErrorAt(absl::StrCat("listener ", name, ": "), loaded.status());
   listener.tls = *std::move(loaded);
   if (listener.tls.keystore_location.empty() && listener.tls.keystore_key.empty()) {

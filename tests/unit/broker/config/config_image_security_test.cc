@@ -82,6 +82,8 @@ TEST_F(ConfigImageSecurityTest, BitnamisPemKeyHasAFileOfItsOwn) {
   EXPECT_EQ(TlsOfSslListener().keystore_location, certs + "kafka.keystore.pem");
   EXPECT_EQ(TlsOfSslListener().key_location, certs + "kafka.keystore.key");
   EXPECT_EQ(TlsOfSslListener().truststore_location, "/ca");
+  sources_.environment.emplace_back("KAFKA_CFG_SSL_KEYSTORE_TYPE", "JKS");
+  EXPECT_EQ(TlsOfSslListener().key_location, certs + "kafka.keystore.key");
   sources_.environment.emplace_back("KAFKA_CFG_LISTENER_NAME_SSL_SSL_KEYSTORE_LOCATION", "/own");
   EXPECT_EQ(TlsOfSslListener().key_location, "");
 }
