@@ -65,16 +65,19 @@ std::optional<std::vector<client::User>> ReadSourceUsers(client::Client& source,
 
 absl::StatusOr<std::optional<std::vector<Acl>>> ReadCurrentSourceAcls(client::Client& source,
                                                                       Meter& meter) {
-  const absl::Status status = client::AwaitCurrentMetadata(source);
-  // DescribeAcls needs the same right, so ReadSourceAcls reports a denial.
-  if (status.ok() || client::CodeOf(status) == kafka::ErrorCode::kClusterAuthorizationFailed) {
-    return ReadSourceAcls(source, meter);
+  const absl::Status confirmed = client::AwaitCurrentMetadata(source);
+  absl::StatusOr<std::vector<Acl>> acls = confirmed.ok() ? client::DescribeAcls(source) : confirmed;
+  const kafka::ErrorCode code = client::CodeOf(acls.status());
+  if (acls.ok() || code == kafka::ErrorCode::kClusterAuthorizationFailed ||
+      code == kafka::ErrorCode::kSecurityDisabled ||
+      code == kafka::ErrorCode::kUnsupportedVersion) {
+    return ItemsOrWarning(std::move(acls), "ACLs", meter);
   }
   return client::ErrorWithHint(
-      fmt::format("the topics are open, but have no ACLs, because no controller of the source "
-                  "confirms that its ACLs are up to date: {}",
-                  std::string(status.message())),
-      "Add them with --only-acls when the source has a controller, or with garam acl.");
+      fmt::format("the topics are open, but have no ACLs, because the source's current ACLs cannot "
+                  "be read: {}",
+                  std::string(acls.status().message())),
+      "Add them with --only-acls when the source is healthy, or with garam acl.");
 }
 
 std::vector<client::User> FindMissingCredentials(client::Client& destination,

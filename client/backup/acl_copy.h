@@ -22,8 +22,8 @@ namespace garam::backup {
 std::optional<std::vector<Acl>> ReadSourceAcls(client::Client& source, Meter& meter);
 std::optional<std::vector<client::User>> ReadSourceUsers(client::Client& source, Meter& meter);
 
-// ReadSourceAcls from a broker that has all committed metadata. Fails if the source has no
-// controller to confirm that.
+// ReadSourceAcls from a broker that has all committed metadata. Fails if no controller confirms
+// that, or if the request fails for another reason than a denial or a missing authorizer.
 absl::StatusOr<std::optional<std::vector<Acl>>> ReadCurrentSourceAcls(client::Client& source,
                                                                       Meter& meter);
 

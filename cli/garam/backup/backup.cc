@@ -274,8 +274,8 @@ absl::StatusOr<SecurityReport> MigrateSecurity(Session& session, client::Client&
                    CopySecurity(session, planned, SourceUsers(source, meter), meter));
   if (!acls && report.json.contains("acls")) {
     meter.Warn(
-        "the source has given no ACLs, because it has no authorizer or no controller, or has "
-        "denied the request");
+        "the source has given no ACLs, because it has no authorizer, or has denied or "
+        "failed the request");
     report.has_skipped_acls = true;
   }
   return report;

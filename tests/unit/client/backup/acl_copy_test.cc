@@ -27,6 +27,7 @@ class CurrentSourceAclsTest : public testing::Test {
       return FakeNetwork::Reply(request, response);
     }
     kafka::DescribeAclsResponse response;
+    response.error_code = error_;
     if (request.to.host == "b1") response.resources.emplace_back().acls.emplace_back();
     return FakeNetwork::Reply(request, response);
   }
@@ -37,6 +38,7 @@ class CurrentSourceAclsTest : public testing::Test {
   Meter meter_{
       network_, 0, {[](const Progress&) {}, [this](const std::string& text) { warning_ = text; }}};
   bool has_controller_ = true;
+  kafka::ErrorCode error_ = kafka::ErrorCode::kNone;
 };
 
 TEST_F(CurrentSourceAclsTest, LeavesAPinnedBrokerThatHasFallenBehind) {
@@ -50,6 +52,13 @@ TEST_F(CurrentSourceAclsTest, FailsWithoutAController) {
   has_controller_ = false;
   EXPECT_THAT(ReadCurrentSourceAcls(client_, meter_).status().ToString(),
               testing::HasSubstr("have no ACLs"));
+}
+
+TEST_F(CurrentSourceAclsTest, FailsIfTheRequestFailsUnlessThereIsNoAuthorizer) {
+  error_ = kafka::ErrorCode::kUnknownServerError;
+  EXPECT_FALSE(ReadCurrentSourceAcls(client_, meter_).ok());
+  error_ = kafka::ErrorCode::kSecurityDisabled;
+  EXPECT_EQ(ReadCurrentSourceAcls(client_, meter_).value(), std::nullopt);
 }
 
 }  // namespace
