@@ -75,6 +75,17 @@ TEST_F(RecoveryWatchTest, APlanningErrorIsReportedOnceAndThePartitionIsTriedAgai
   EXPECT_EQ(RemoveFenced(), 1U);
 }
 
+TEST_F(RecoveryWatchTest, EachPartitionsPlanningErrorIsReported) {
+  const std::shared_ptr<const TopicImage> other =
+      Create({.name = "u", .assignments = {{.partition = 0, .replicas = Ids({1, 2, 3})}}});
+  Fence({1, 2});
+  Report(group_, 3, std::numeric_limits<int32_t>::max(), 10);
+  Report(other->partitions[0].group, 3, std::numeric_limits<int32_t>::max(), 10);
+  EXPECT_THAT(watch_.RemoveFenced(*image_, View()).error.ToString(), testing::HasSubstr("t-0"));
+  EXPECT_THAT(watch_.RemoveFenced(*image_, View()).error.ToString(), testing::HasSubstr("u-0"));
+  EXPECT_THAT(watch_.RemoveFenced(*image_, View()).error, IsOk());
+}
+
 TEST_F(RecoveryWatchTest, AnUncleanElectionReportsAPlanningError) {
   Stop({1, 2});
   Report(group_, 3, std::numeric_limits<int32_t>::max(), 10);
