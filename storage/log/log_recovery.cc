@@ -39,6 +39,15 @@ void CheckRecovered(const RecoveredLog& log, const std::string& dir) {
               log.end.at.offset.value());
 }
 
+// Whether the log ends as the installation of a copy leaves it. The removal of the copy's plan may
+// then not be durable, and a plan that returned after a power loss would replace later records.
+bool MayEndWithCopy(const RecoveredLog& log) {
+  if (log.segments.empty()) return false;
+  const Segment& last = *log.segments.back();
+  return last.end.index == last.header.base_index &&
+         last.file->path().ends_with(SegmentFileName(last.header, /*taken=*/true));
+}
+
 }  // namespace
 
 absl::Status LogRecovery::Damaged(const std::string& path, int64_t position,
@@ -371,7 +380,7 @@ absl::Status LogRecovery::Settle(const std::vector<Candidate>& cut) {
   const bool all_below_mark = found_.segments.empty() ||
                               (mark_ && found_.segments.back()->end.index == mark_->point.at.index);
   // What the process did before it died may be in the page cache only, names too.
-  if (!cut.empty() || !replaced_.empty() || !all_below_mark)
+  if (!cut.empty() || !replaced_.empty() || !all_below_mark || MayEndWithCopy(found_))
     RETURN_IF_ERROR(fs_.SyncDirectory(dir_));
   for (const std::shared_ptr<Segment>& segment : found_.segments) {
     const bool above_mark = !mark_ || segment->end.index > mark_->point.at.index;

@@ -105,18 +105,6 @@ absl::Status SaveRows(KvStore& kv, RaftGroupId group, const Manifest& manifest) 
   return kv.Write(batch, /*sync=*/true);
 }
 
-// A plan that returned after a power loss would replace the log's later records. A start cannot see
-// that a removal is not yet durable, so the file is first emptied.
-absl::Status RemovePlan(FileSystem& fs, const std::string& dir) {
-  ASSIGN_OR_RETURN(std::unique_ptr<File> file,
-                   fs.Open(dir + kPlanFile, FileSystem::Mode::kReadWrite));
-  RETURN_IF_ERROR(file->Truncate(0));
-  RETURN_IF_ERROR(file->Sync());
-  file = nullptr;
-  RETURN_IF_ERROR(fs.Remove(dir + kPlanFile));
-  return fs.SyncDirectory(dir);
-}
-
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<SegmentInstall>> SegmentInstall::Begin(
@@ -222,7 +210,6 @@ absl::Status CarryOutInstall(FileSystem& fs, KvStore& kv, RaftGroupId group,
   absl::StatusOr<std::string> plan = ReadWholeFile(fs, dir + kPlanFile);
   if (absl::IsNotFound(plan.status())) return absl::OkStatus();
   RETURN_IF_ERROR(plan.status());
-  if (plan->empty()) return RemovePlan(fs, dir);
   ASSIGN_OR_RETURN(const Manifest manifest, DecodeManifest(*plan));
   RETURN_IF_ERROR(fs.SyncDirectory(dir));  // The commit may have ended before its sync.
   RETURN_IF_ERROR(LogRows(kv, group).RemoveAll());
@@ -232,7 +219,9 @@ absl::Status CarryOutInstall(FileSystem& fs, KvStore& kv, RaftGroupId group,
   RETURN_IF_ERROR(MakeNext(fs, dir, manifest.next));
   RETURN_IF_ERROR(fs.SyncDirectory(dir));
   RETURN_IF_ERROR(SaveRows(kv, group, manifest));
-  RETURN_IF_ERROR(RemovePlan(fs, dir));
+  // Gone for good before the log may grow: what it has then must not be replaced.
+  RETURN_IF_ERROR(fs.Remove(dir + kPlanFile));
+  RETURN_IF_ERROR(fs.SyncDirectory(dir));
   LogInfo("{}: installed a copy of the leader's log, entries {} to {}", dir,
           manifest.segments.empty() ? manifest.next.base_index.value()
                                     : manifest.segments.front().header.base_index.value(),

@@ -347,6 +347,7 @@ TEST_F(LogInstallTest, RecordsAfterAnInterruptedInstallSurviveAPowerLoss) {
     KillProcess();
     Open();
     term_ = Term(9);
+    PlanFromEnd();
     Append("later", 1);
     Crash();
     Open();
