@@ -26,7 +26,7 @@ sys.path.insert(1, str(ROOT))
 import local_security
 from tools.cluster import properties, readiness, wire
 from tools.cluster.broker import STOP_SECONDS, BrokerProcess, address_settings, voter_list
-from tools.cluster.ports import HOST, is_free, why_taken
+from tools.cluster.ports import HOST, can_serve_pages, why_taken
 
 CONTROL_PORTS_FROM = 10000  # A broker's control port lies this far above its client port.
 HTTP_PORTS_FROM = 552
@@ -144,7 +144,7 @@ def check_port(port, what):
 
 def http_ports(count, port):
     """So many free ports. Clients' ones are never among them, nor does a stranger's stop the cluster."""
-    free = (at for at in range(port + HTTP_PORTS_FROM, 65536) if is_free(at))
+    free = (at for at in range(port + HTTP_PORTS_FROM, 65536) if can_serve_pages(at))
     return list(itertools.islice(free, count))
 
 

@@ -13,6 +13,9 @@ HOST = "127.0.0.1"
 # A pool lists the first port of each block. These are below the ephemeral ports.
 TEST_POOL = range(10000, 20000, 1000)  # Also below the ports that `garam experiment` chooses from.
 BENCHMARK_POOL = range(21000, 30000, 300)
+# Browsers refuse to connect to these ports: the "bad ports" of the Fetch standard, from 1024 on.
+REFUSED_BY_BROWSERS = frozenset({1719, 1720, 1723, 2049, 3659, 4045, 4190, 5060, 5061, 6000, 6566, *range(6665, 6670),
+                                 6679, 6697, 10080})
 
 
 class Block:
@@ -36,6 +39,10 @@ def why_taken(port: int) -> str | None:
 
 def is_free(port: int) -> bool:
     return why_taken(port) is None
+
+
+def can_serve_pages(port: int) -> bool:
+    return port not in REFUSED_BY_BROWSERS and is_free(port)
 
 
 def _reserve_each(pool: range) -> Iterator[Block]:
@@ -75,8 +82,8 @@ def _candidates() -> Iterator[int]:
 
 
 def free_ports(count: int) -> list[int]:
-    """Returns free ports from the block of this process."""
-    ports = list(itertools.islice(filter(is_free, itertools.islice(_candidates(), TEST_POOL.step)), count))
+    """Returns free ports from the block of this process. Each of them can serve the console."""
+    ports = list(itertools.islice(filter(can_serve_pages, itertools.islice(_candidates(), TEST_POOL.step)), count))
     if len(ports) < count:
         raise RuntimeError(f"fewer than {count} ports are free")
     return ports

@@ -7,6 +7,7 @@ import subprocess
 import sys
 import tempfile
 import unittest
+from unittest import mock
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 sys.path.insert(0, str(ROOT))
@@ -32,6 +33,11 @@ class PortsTest(unittest.TestCase):
         with socket.create_server((ports.HOST, block.ports[-1])):
             self.assertRaises(OSError, ports.reserve_unused, only)
         self.assertEqual(ports.reserve_unused(only).ports, block.ports)
+
+    def test_a_port_that_browsers_refuse_is_skipped(self) -> None:
+        with (mock.patch.object(ports, "_candidates", return_value=iter(range(10079, 10090))),
+              mock.patch.object(ports, "is_free", return_value=True)):
+            self.assertEqual(ports.free_ports(2), [10079, 10081])
 
 
 class ReadinessTest(unittest.TestCase):
