@@ -315,8 +315,6 @@ absl::Status Log::Truncate(LogIndex from) {
   ASSIGN_OR_RETURN(LogPoint end, Locate(from));
   ++truncations_;
   cursors_.clear();
-  // The running job may write its mark above the cut: take it as written and lower it after.
-  mark_.Confirm();
   auto terms = std::make_shared<TermRows>(*terms_);
   terms->TruncateFrom(from);
   terms_ = std::move(terms);
@@ -337,7 +335,7 @@ absl::Status Log::Truncate(LogIndex from) {
   segment.index->TruncateFrom(from);
   segment.index_rows = std::min(segment.index_rows, segment.index->rows().size());
   pipeline_.OnTruncated(end);
-  if (mark_.index() > end.at.index) mark_.Lower(end, queue_.Rows());
+  if (mark_.MayCover(end.at.index)) mark_.Lower(end, queue_.Rows());
   for (std::shared_ptr<SegmentFile>& file : removed) queue_.Remove(std::move(file));
   queue_.Truncate(segment.file, end.at.position);
   ends_.Truncate(from, end);
@@ -358,8 +356,8 @@ void Log::OnCommitted(LogIndex index) {
   const bool moved = ApplyStarts();
   const bool dropped = DropSegments();
   if (moved || dropped) pipeline_.MaybeStartJob();
-  // Not before the disk has it: a loss of power would leave neither the old one nor the new one.
-  // And a manifest wants the one at its end.
+  // A configuration is kept until its successor is durable, or a power loss would lose both, and
+  // sealed, because a manifest needs the configuration at the end of the sealed segments.
   DropReplacedRows(configurations_, std::min(LastSealedIndex(), durable_index()));
 }
 
@@ -383,15 +381,15 @@ void Log::QueueSeal(Segment& segment) {
               segment.end.index.value() - 1, committed_.value());
   queue_.Append(segment.file, segment.end.position, EncodeFooter(FooterOf(segment)));
   segment.sealed = true;
-  // What was reserved behind it goes back.
+  // Releases the space that was preallocated after the footer.
   queue_.Truncate(segment.file, segment.size_bytes());
   queue_.SaveIndex(segment);
   loaded_.push_back(segment.header.base_index);
   TrimIndexes();
 }
 
-// What is committed is the same everywhere, so every replica drops the same records.
-// Whether the log start has moved.
+// Applies the committed kSetLogStart entries, and returns whether the log start offset has moved.
+// Waiting for the commit makes every replica delete the same records.
 bool Log::ApplyStarts() {
   Offset start = start_offset_;
   const LogIndex through = Mutated(Mutation::kStartBeforeCommit) ? last_index() : committed_;
@@ -428,10 +426,10 @@ void Log::AdvanceStart(Offset start) {
   rows_.StageStart(start_offset_, queue_.Rows());
 }
 
-// Whole sealed segments that nobody needs go, once the mark and the rows beside it speak for them:
-// terms and configurations of what they held are nowhere else. After a start the log start is known
-// before it is known again what is committed; a leader has to have all above that. Whether one has
-// gone.
+// Deletes the sealed segments that are no longer needed, and returns whether there were any. The
+// mark must cover a segment first, because only the mark's rows keep its terms and configurations.
+// After a restart the log start offset is known before the commit index, so the commit index is a
+// limit too: a leader needs every entry above it.
 bool Log::DropSegments() {
   size_t count = 0;
   bool awaits_mark = false;
@@ -444,13 +442,14 @@ bool Log::DropSegments() {
     if (!awaits_mark) ++count;
   }
   mark_.set_awaited(awaits_mark);
-  if (awaits_mark) pipeline_.RequestSync();
+  // After a refusal the pipeline retries by itself, with a delay.
+  if (awaits_mark && !mark_.refused()) pipeline_.RequestSync();
   if (count == 0) return false;
   const SegmentHeader& first_kept = segments_[count]->header;
   GARAM_CHECK(first_kept.base_index <= committed_ + 1,
               "{}: deleting entries before {}, commit index {}", context_.dir,
               first_kept.base_index.value(), committed_.value());
-  // Says that the first segments are gone on purpose, and is synced, with the mark before it.
+  // The start offset tells recovery that the deletion was intended. Its write also syncs the mark.
   AdvanceStart(std::max(start_offset_, first_kept.base_offset));
   for (size_t i = 0; i < count; ++i) {
     queue_.GiveUp(segments_[i]->file);

@@ -5,11 +5,11 @@
 // storage).
 //
 // How a write travels: Write moves the appended end and turns entries into operations (WriteOp).
-//   Mode F (flush_messages = 1): one pool job writes and syncs all operations that have gathered;
-//     meanwhile the next ones gather. OnWritten and OnDurable come when it ends. While many
-//     logs are waiting, small appends share one fsync (storage/log/append_journal.h).
-//   Mode P (flush_messages > 1): Write itself puts plain entries into the file, and says so by its
-//     return value. The sync follows in the background, within flush_ms or flush_messages records.
+// - A log with flush_messages = 1 acknowledges after fsync. One pool job writes and syncs all
+//   queued operations, while the next ones gather. OnWritten and OnDurable come when it ends.
+//   While many logs are waiting, small appends share one fsync (storage/log/append_journal.h).
+// - Any other log acknowledges before fsync. Write itself puts plain entries into the file, and
+//   says so by its return value. The sync follows within flush_ms or flush_messages records.
 // A truncation lowers every end at once. A job that runs meanwhile does not raise them again
 // (docs/design/raft-pitfalls.md, 8 and 9).
 //
@@ -144,9 +144,10 @@ class Log {
   // owner still needs their entries. Before they go, everything that was written to the key-value
   // store before this call is made durable. Until the first call only the commit index is a bound.
   void KeepFrom(LogIndex index);
-  // Also starts or stops mode F. Earlier writes are synced as the old options promised.
+  // May change whether the log acknowledges after fsync. Earlier writes are synced as the old
+  // options promised.
   void SetOptions(const LogOptions& options);
-  // Mode P: syncs what has been written without waiting for flush_ms.
+  // Syncs all writes that are not durable, without waiting for flush_ms.
   void Flush();
 
   // All segments that have their footer and lie below the durable end, in order.

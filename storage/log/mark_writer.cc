@@ -5,20 +5,23 @@
 #include "common/check.h"
 
 namespace garam::storage {
-namespace {
 
-constexpr Millis kMarkInterval{1000};
-
-}  // namespace
+bool MarkWriter::MayCover(LogIndex from) const {
+  const auto covers = [from](const std::optional<LogPoint>& mark) {
+    return mark && mark->at.index > from;
+  };
+  return covers(point_) || covers(refused_) || covers(staged_);
+}
 
 void MarkWriter::Reset(const std::optional<DurableMark>& found) {
   GARAM_CHECK(!staged_);
   point_ = found ? std::optional(found->point) : std::nullopt;
+  refused_.reset();
 }
 
 void MarkWriter::Stage(const LogPoint& end, bool urgent, KvBatch& batch) {
   const MonoTime now = clock_.Mono();
-  const bool due = urgent || awaited_ || !point_ || now - staged_at_ >= kMarkInterval;
+  const bool due = urgent || awaited_ || !point_ || now - staged_at_ >= kInterval;
   if (!due || (point_ && point_->at.index == end.at.index)) return;
   const std::shared_ptr<Segment>& active = contents_.segments.back();
   GARAM_CHECK(!staged_ && !active->sealed && end.segment_base == active->header.base_index,
@@ -43,10 +46,16 @@ void MarkWriter::Stage(const LogPoint& end, bool urgent, KvBatch& batch) {
 void MarkWriter::Confirm() {
   if (!staged_) return;
   point_ = staged_;
+  refused_.reset();
   for (const auto& [segment, rows] : staged_indexes_) {
     ++segment->index_pieces;
     segment->index_rows = rows;
   }
+  Discard();
+}
+
+void MarkWriter::Refuse() {
+  if (staged_) refused_ = staged_;
   Discard();
 }
 
@@ -56,7 +65,9 @@ void MarkWriter::Discard() {
 }
 
 void MarkWriter::Lower(const LogPoint& end, KvBatch& batch) {
-  GARAM_CHECK(!staged_ && end.at.index < index());
+  GARAM_CHECK(MayCover(end.at.index));
+  Discard();
+  refused_.reset();
   // The stored index rows above `end` are deleted, and those below it become one piece.
   Segment& segment = *contents_.segments.back();
   rows_.StageDropUnsealedFrom(end.segment_base, batch);

@@ -1,7 +1,7 @@
 // Decides when a log stores its durable mark (DurableMark in log_rows.h), and builds the batch: the
 // mark, and the index, term, configuration and log start rows below it. This class does no I/O.
 //
-// A sync job carries the batch. Stage precedes the job, and Confirm or Discard follows it.
+// A sync job carries the batch. Stage precedes the job, and Confirm, Refuse or Discard follows it.
 //
 // Threads:   the log's executor.
 // Ownership: `context` and the members of `contents` outlive it. It changes only `index_pieces` and
@@ -27,6 +27,9 @@ namespace garam::storage {
 
 class MarkWriter {
  public:
+  // The shortest time between two marks that are not urgent.
+  static constexpr Millis kInterval{1000};
+
   // The state of the appended log that is stored with a mark.
   struct Contents {
     const std::vector<std::shared_ptr<Segment>>& segments;
@@ -44,6 +47,11 @@ class MarkWriter {
   const std::optional<LogPoint>& point() const { return point_; }
   // The first entry that the mark does not cover; 0 if there is no mark.
   LogIndex index() const { return point_ ? point_->at.index : LogIndex(0); }
+  // Whether RocksDB has refused the latest mark.
+  bool refused() const { return refused_.has_value(); }
+  // Whether RocksDB may have a mark that covers entry `from`. Unlike index(), this includes a
+  // staged mark, and a refused one: a failed write may still be in RocksDB's write-ahead log.
+  bool MayCover(LogIndex from) const;
 
   // Begins again from the mark that recovery has found.
   void Reset(const std::optional<DurableMark>& found);
@@ -53,12 +61,14 @@ class MarkWriter {
   // Adds a mark at `end`, the appended end, to `batch`. Does nothing if the mark is there already,
   // or if the last one was staged less than a second ago and this one is not urgent.
   void Stage(const LogPoint& end, bool urgent, KvBatch& batch);
-  // Treats the staged mark, if there is one, as stored.
+  // Report that the job's write of the staged mark succeeded, failed, or was not attempted. They do
+  // nothing if no mark is staged.
   void Confirm();
+  void Refuse();
   void Discard();
 
-  // Adds a lower mark to `batch`, after the contents have been truncated to `end`. The batch must
-  // be durable before a byte below the old mark changes.
+  // Adds a mark at `end` to `batch`, after a truncation to `end` of entries that MayCover. It
+  // replaces a staged mark. The batch must be durable before a truncated byte changes.
   void Lower(const LogPoint& end, KvBatch& batch);
 
  private:
@@ -68,6 +78,7 @@ class MarkWriter {
   const LogRows rows_;
   const Contents contents_;
   std::optional<LogPoint> point_;
+  std::optional<LogPoint> refused_;  // Above `point_`.
   bool awaited_ = false;
   MonoTime staged_at_;
   std::optional<LogPoint> staged_;

@@ -123,12 +123,7 @@ absl::Status WriteJob::Run(FileSystem& fs, LogRows& rows, KvStore& kv, const std
   RETURN_IF_ERROR(status);
   if (sync) {
     RETURN_IF_ERROR(SyncDirty());
-    if (!mark.empty()) {
-      // Without it a restart only looks at more of the log.
-      if (absl::Status written = kv.Write(mark, /*sync=*/false); !written.ok()) {
-        LogWarn("{}: cannot store the recovery point: {}", dir, std::string(written.message()));
-      }
-    }
+    if (!mark.empty()) mark_status = kv.Write(mark, /*sync=*/false);
   }
   for (const auto& [base, stamp, index] : sealed) {
     if (absl::Status saved = rows.SaveSealed(base, stamp, *index); !saved.ok()) {

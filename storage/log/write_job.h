@@ -62,6 +62,8 @@ class WriteJob {
   // Sync all dirty files after the operations, then write `mark` (not synced).
   bool sync = false;
   KvBatch mark;
+  // The result of writing `mark`. An error does not fail the job, whose entries are durable.
+  absl::Status mark_status;
   // Segments whose footer the operations wrote: their index goes to the key-value store last.
   std::vector<SealedIndex> sealed;
   // What the operations have given up, and who may still read it.

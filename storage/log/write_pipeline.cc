@@ -128,6 +128,7 @@ void WritePipeline::FinishJob(std::unique_ptr<WriteJob> job, const absl::Status&
   const RunningJob finished = *running_;
   running_.reset();
   if (failed() || !status.ok()) mark_.Discard();
+  if (!job->mark_status.ok()) OnMarkRefused(job->mark_status);
   ReapFiles(*job);
   if (AppendJournal* journal = context_.env.journal) {
     if (job->sync) journal->SyncEnded();
@@ -161,6 +162,22 @@ void WritePipeline::OnJobSucceeded(const RunningJob& job) {
   ScheduleFlush();
   if (job.writes || writes_inline) context_.observer.OnWritten(ends_.written_seq());
   if (job.syncs) context_.observer.OnDurable(job.target.seq);
+}
+
+void WritePipeline::OnMarkRefused(const absl::Status& status) {
+  if (!mark_.refused()) {
+    LogWarn("{}: cannot store the recovery point, so retention and compaction wait: {}",
+            context_.dir, std::string(status.message()));
+  }
+  mark_.Refuse();
+  if (closing_ || failed()) return;
+  // The timer starts again, because an earlier sync would not stage a mark.
+  context_.env.home.Cancel(mark_timer_);
+  mark_timer_ = context_.env.home.PostAt(context_.env.clock.Mono() + MarkWriter::kInterval, [this] {
+    mark_timer_ = kNoTimer;
+    sync_wanted_ = true;
+    MaybeStartJob();
+  });
 }
 
 void WritePipeline::ReapFiles(WriteJob& job) {
@@ -205,6 +222,7 @@ void WritePipeline::Fail(const absl::Status& status) {
   if (context_.env.journal != nullptr) context_.env.journal->Abandon(context_.identity.group);
   context_.env.home.Cancel(flush_timer_);
   context_.env.home.Cancel(retry_timer_);
+  context_.env.home.Cancel(mark_timer_);
   pending_.Post([this, status] { context_.observer.OnFailed(status); });
 }
 
@@ -270,6 +288,7 @@ void WritePipeline::Close(const Segment& active, LogIndex first_index, Task done
   closing_ = true;
   context_.env.home.Cancel(flush_timer_);
   context_.env.home.Cancel(std::exchange(retry_timer_, kNoTimer));
+  context_.env.home.Cancel(mark_timer_);
   pending_.Begin();
   reaper_.Stop([this] { pending_.End(); });
   const SegmentPoint& end = ends_.appended().at;

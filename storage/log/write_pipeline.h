@@ -11,6 +11,7 @@
 //            so the rules of PendingWork say when it may be destroyed.
 // Errors:    after a transient error (IsPassing), the unfinished operations return to the queue and
 //            are retried. Any other error fails the log. The observer is notified of both.
+//            A mark that RocksDB refuses is retried once a second, and does not hold the writes.
 #pragma once
 
 #include <cstdint>
@@ -34,8 +35,8 @@ namespace garam::storage {
 
 class WritePipeline {
  public:
-  // `on_synced` runs after a sync has raised the durable end and the mark, before the next job
-  // starts and the observer is notified. It may queue operations and call RequestSync.
+  // `on_synced` runs after each sync, which may have raised the mark, before the next job starts
+  // and the observer is notified. It may queue operations and call RequestSync.
   WritePipeline(const LogContext& context, PendingWork& pending, LogEnds& ends, WriteQueue& queue,
                 MarkWriter& mark, absl::AnyInvocable<void()> on_synced);
   WritePipeline(const WritePipeline&) = delete;
@@ -88,6 +89,7 @@ class WritePipeline {
   void StartJob(bool writes, bool syncs);
   void FinishJob(std::unique_ptr<WriteJob> job, const absl::Status& status);
   void OnJobSucceeded(const RunningJob& job);
+  void OnMarkRefused(const absl::Status& status);
   void ReapFiles(WriteJob& job);
   void HoldWrites(const absl::Status& status);
   void ResumeWrites();
@@ -110,6 +112,7 @@ class WritePipeline {
   uint64_t journal_token_ = 0;  // 0 while the journal has no record of this log.
   TimerId flush_timer_ = kNoTimer;
   TimerId retry_timer_ = kNoTimer;
+  TimerId mark_timer_ = kNoTimer;
   absl::Status failure_;
   absl::Status held_;
   bool closing_ = false;
