@@ -3,6 +3,7 @@
 import contextlib
 import functools
 import json
+import re
 import select
 import shutil
 import signal
@@ -18,6 +19,7 @@ from harness.driver.cluster import Cluster
 Result = dict[str, Any]
 STOCK_CLIENTS = ("librdkafka", "Java")
 RESPONSE_TIMEOUT_S = 180
+PERF_TEST_RECORD_BYTES = 1024
 
 
 def output_of(command: Sequence[object]) -> str:
@@ -39,6 +41,9 @@ class Client:
         return self
 
     def __exit__(self, *_: object) -> None:
+        self.close()
+
+    def close(self) -> None:
         self.process.kill()
         self.process.communicate()
         self.errors.close()
@@ -75,6 +80,28 @@ def background_load(cluster: Cluster, topic: str, *command: object) -> Iterator[
     with Client(load.command(cluster, *command, "--warmup", 0, "--seconds", 3600, topic=topic)) as client:
         time.sleep(0.2)  # Until it has connected and handles SIGINT.
         yield client
+
+
+def megabytes_on(cluster: Cluster, node: int) -> float:
+    """The size of a broker's logs."""
+    shown = output_of([paths.KAFKA_LOG_DIRS, "--bootstrap-server", cluster.bootstrap, *load.security(cluster),
+                       "--describe", "--broker-list", node])
+    directory = json.loads(shown.splitlines()[-1])["brokers"][0]["logDirs"][0]
+    return sum(int(partition["size"]) for partition in directory["partitions"]) / 1e6
+
+
+def perf_test_options(cluster: Cluster, topic: str, records: int, records_per_s: int = -1) -> list[object]:
+    """For kafka-producer-perf-test, either Garam's or Kafka's."""
+    return ["--bootstrap-server", cluster.bootstrap, *load.security(cluster), "--topic", topic,
+            "--record-size", PERF_TEST_RECORD_BYTES, "--num-records", records, "--throughput", records_per_s]
+
+
+def perf_test_rate(output: str, records: int) -> float:
+    """The records per second in the last summary, which must count `records`. The tool's exit code ignores errors."""
+    summaries = re.findall(r"(\d+)(?: steady state)? records sent, ([\d.]+) records/sec.*99\.9th", output)
+    if not summaries or int(summaries[-1][0]) != records:
+        raise load.LoadError(f"kafka-producer-perf-test did not deliver {records} records: {output[-500:]}")
+    return float(summaries[-1][1])
 
 
 def librdkafka_command(cluster: Cluster) -> list[object]:

@@ -4,6 +4,7 @@ import contextlib
 import dataclasses
 import datetime
 import functools
+import itertools
 import json
 import os
 import shutil
@@ -14,8 +15,8 @@ import time
 from collections.abc import Callable, Iterator
 
 from harness import floor, plan
-from harness.clients import Result
-from harness.driver import load, paths, procfs, table
+from harness.clients import Client, Result
+from harness.driver import delay_proxy, load, paths, procfs, table
 from harness.driver.cluster import Cluster
 from harness.plan import Needs, Step
 from harness.scenarios import warm_up
@@ -28,7 +29,7 @@ FREE_GIB_MIN = 20
 #: After a pause, Kafka elects a controller and may fence its brokers, but reports neither to clients at first.
 RESUME_S = 6
 SHOWN_METRICS = ("ready_s", "p50_us", "p99_us", "mb_per_s", "cpu_percent", "stall_ms", "leaders_ms", "in_sync_s",
-                 "cpu_s", "compiler_share")
+                 "cpu_s", "cpu_us_per_append", "p50_factor", "disk_gb", "compiler_share")
 
 
 @dataclasses.dataclass(frozen=True)
@@ -42,23 +43,26 @@ def say(text: str) -> None:
 
 
 class Session:
-    def __init__(self, profile: str, size: Size, steps: list[Step], uses_tls: bool) -> None:
-        self.size, self.steps, self.uses_tls = size, steps, uses_tls
+    def __init__(self, profile: str, size: Size, steps: list[Step], uses_tls: bool, delay_ms: float) -> None:
+        self.size, self.steps, self.uses_tls, self.delay_ms = size, steps, uses_tls, delay_ms
         self.is_smoke = profile == "smoke"
         self.results: Result = {
             "date": f"{datetime.datetime.now(datetime.UTC):%Y-%m-%d %H:%M} UTC", "machine": procfs.machine_line(),
-            "profile": profile, "size": dataclasses.asdict(size), "tls": uses_tls, "rounds": 0,
+            "profile": profile, "size": dataclasses.asdict(size), "tls": uses_tls, "delay_ms": delay_ms, "rounds": 0,
             "versions": [], "warnings": [], "failures": [], "runs": [],
         }
         # Kafka takes minutes to become warm, so its cluster is paused between rounds instead of being replaced.
         self.paused: dict[System, Cluster] = {}
+        self.proxies: dict[Cluster, Client] = {}
         self.file = paths.RESULTS / f"results-{datetime.datetime.now():%Y%m%d-%H%M%S}-{os.getpid()}.json"
 
     def run_round(self, number: int, systems: list[System]) -> None:
         """The floor comes after the first system, so that it is close in time to both."""
-        turns: list[Callable[[], None]] = [functools.partial(self.run_system, system, number)
-                                           for system in plan.in_order(systems, number)]
-        if not self.uses_tls:
+        kafkas = [[system] for system in systems if system.name == "kafka"]
+        builds = [system for system in systems if system.name != "kafka"]
+        turns: list[Callable[[], None]] = [functools.partial(self.run_turn, group, number)
+                                           for group in plan.in_order([*kafkas, builds], number) if group]
+        if not self.uses_tls and not self.delay_ms:
             turns.insert(1, functools.partial(self.run_floor, number))
         for turn in turns:
             turn()
@@ -75,10 +79,18 @@ class Session:
         if not self.is_smoke:
             os.sync()  # The next cluster must not wait for the removal of the floor's files.
 
-    def run_system(self, system: System, number: int) -> None:
-        run, began = self.new_run(system.name, number), time.monotonic()
-        is_last_round = number == self.size.rounds - 1
-        waiting = plan.steps_for(system.name, self.steps, self.uses_tls, is_last_round)
+    def run_turn(self, systems: list[System], number: int) -> None:
+        """Two builds of Garam alternate in each scenario, so that the results of a pair are close in time."""
+        runs = {system: self.new_run(system.name, number) for system in plan.in_order(systems, number)}
+        by_scenario = [list(steps) for _, steps in itertools.groupby(self.steps, lambda step: step.scenario)]
+        for steps in by_scenario if len(systems) > 1 else [self.steps]:
+            for system, run in runs.items():
+                self.run_system(system, steps, run)
+
+    def run_system(self, system: System, steps: list[Step], run: Result) -> None:
+        began = time.monotonic()
+        is_last_round = run["round"] == self.size.rounds - 1
+        waiting = plan.steps_for(system.name, steps, self.uses_tls, is_last_round)
         while waiting:
             needs = waiting[0].needs
             try:
@@ -89,7 +101,7 @@ class Session:
             except FAILURES as error:
                 self.note_failure(run, "the start", error)
                 waiting = [step for step in waiting if step.needs != needs]
-        run["seconds"] = round(time.monotonic() - began, 1)
+        run["seconds"] = round(run.get("seconds", 0) + time.monotonic() - began, 1)
 
     def run_steps(self, trial: Trial, waiting: list[Step], run: Result) -> bool:
         """Removes the steps that it has run. Returns False at a failure, which leaves the cluster's state unknown."""
@@ -97,6 +109,8 @@ class Session:
             step, began = waiting.pop(0), time.monotonic()
             try:
                 step.run(trial)
+                if trial.stored and not (waiting and waiting[0].scenario == step.scenario):
+                    trial.remove_topics()
             except FAILURES as error:
                 self.note_failure(run, step.name, error)
                 return False
@@ -118,9 +132,9 @@ class Session:
             if paused:
                 self.resume(cluster)
             else:
-                self.start(trial, needs)
+                self.start(trial, is_measured=needs == Needs.WARM and "start" not in run["scenarios"])
             run["version"] = cluster.version()
-            self.note_version(run["version"])
+            self.note_version(f"baseline: {run['version']}" if system.name == "baseline" else run["version"])
             if needs == Needs.WARM:
                 warm_up.warm_up(trial)
             yield trial
@@ -128,13 +142,21 @@ class Session:
             if self.paused.get(system) is not cluster:
                 self.remove(cluster)
 
-    def start(self, trial: Trial, needs: Needs) -> None:
+    def start(self, trial: Trial, is_measured: bool) -> None:
+        if self.delay_ms:
+            self.start_proxy(trial.cluster)
         trial.cluster.wipe(trims=False)
         trial.cluster.configure()
         ready_s = trial.cluster.start()
-        if needs == Needs.WARM:
+        if is_measured:
             trial.note("start", {"ready_s": ready_s})
             warm_up.idle(trial)
+
+    def start_proxy(self, cluster: Cluster) -> None:
+        cluster.is_behind_proxy = True
+        command = [sys.executable, delay_proxy.__file__, self.delay_ms / 2, *cluster.proxied_ports()]
+        self.proxies[cluster] = Client(command)
+        self.proxies[cluster].read()
 
     def pause(self, system: System, cluster: Cluster) -> None:
         for node in cluster.nodes():
@@ -155,6 +177,8 @@ class Session:
         finally:  # Again, in case the run was interrupted just now.
             cluster.stop(signal.SIGKILL)
             cluster.wipe(trims=False)
+            if proxy := self.proxies.pop(cluster, None):
+                proxy.close()
             cluster.block.release()
 
     def close(self) -> None:

@@ -6,7 +6,7 @@ import itertools
 import os
 import signal
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Mapping
 
 from harness import clients
 from harness.clients import Client, Result
@@ -16,15 +16,19 @@ from harness.sizes import Size
 
 MODES = ("P", "F")
 WAIT_S = 300
+#: A light load on one partition, whose latency shows stalls. Kafka processes a connection's requests sequentially, so
+#: a single producer could not sustain this rate on a busy cluster.
+PROBE_PER_S = 200
+PROBE = ("produce", *scenarios.Shape(record_bytes=100, batch_bytes=0, producers=20, rate=PROBE_PER_S).options())
 TOPIC_NUMBERS = itertools.count(1)
 
 
-def create_topic(cluster: Cluster, topic: str, partitions: int, mode: str | None = None) -> None:
+def create_topic(cluster: Cluster, topic: str, partitions: int, configs: Mapping[str, object]) -> None:
     """Does not wait for leaders. `garam-bench create` would request the metadata so often that it slows a creation."""
     command = [paths.KAFKA_TOPICS, "--bootstrap-server", cluster.bootstrap, *load.security(cluster),
                "--create", "--topic", topic, "--partitions", partitions,
                "--replication-factor", min(3, cluster.brokers)]
-    for key, value in cluster.modes[mode].items() if mode else ():
+    for key, value in configs.items():
         command += ["--config", f"{key}={value}"]
     clients.output_of(command)
 
@@ -37,6 +41,7 @@ class Trial:
     note_version: Callable[[str], None]
     first_of_kafka: Callable[[str], Result]  # Kafka's first result with this name in the run, or an empty one.
     topics: list[str] = dataclasses.field(default_factory=list)
+    stored: str | None = None  # A filled topic that the steps of a scenario share. All topics stay until its end.
 
     @property
     def is_kafka(self) -> bool:
@@ -51,14 +56,18 @@ class Trial:
         return scenarios.Window(self.size.settle_s, self.size.window_s)
 
     @property
+    def sustained(self) -> scenarios.Window:
+        return scenarios.Window(self.size.settle_s, self.size.sustained_s)
+
+    @property
     def idle_window(self) -> scenarios.Window:
         return scenarios.Window(self.size.idle_s / 2, self.size.idle_s)
 
-    def create(self, partitions: int, mode: str | None = None) -> str:
+    def create(self, partitions: int, mode: str | None = None, configs: Mapping[str, object] | None = None) -> str:
         """Creates a topic and waits for its leaders and full ISRs. Without a mode it has the default durability."""
         topic = f"bench-{next(TOPIC_NUMBERS)}"
         self.topics.append(topic)
-        create_topic(self.cluster, topic, partitions, mode)
+        create_topic(self.cluster, topic, partitions, {**(self.cluster.modes[mode] if mode else {}), **(configs or {})})
         self.wait(topic, "in-sync", interval_ms=max(10, partitions // 100))
         return topic
 
@@ -78,6 +87,7 @@ class Trial:
             self.cluster.configure()
             self.cluster.start()
         self.topics.clear()
+        self.stored = None
         directory = os.open(self.cluster.data, os.O_RDONLY)
         os.fsync(directory)  # The file system discards the freed blocks when it commits its journal.
         os.close(directory)
@@ -92,18 +102,19 @@ class Trial:
                 time.sleep(0.05)
 
     @contextlib.contextmanager
-    def topic(self, partitions: int, mode: str | None = None) -> Iterator[str]:
+    def topic(self, partitions: int, mode: str | None = None,
+              configs: Mapping[str, object] | None = None) -> Iterator[str]:
         """A topic that accepts writes. The outermost block removes all topics, unless it fails."""
         is_outermost = not self.topics
-        topic = self.create(partitions, mode)
+        topic = self.create(partitions, mode, configs)
         self.wait(topic, "writable")
         yield topic
         if is_outermost:
             self.remove_topics()
 
-    def fill(self, topic: str) -> None:
+    def fill(self, topic: str, megabytes: float) -> None:
         load.run(self.cluster, "produce", *scenarios.BULK.options(), "--warmup", 0, "--seconds", WAIT_S,
-                 "--megabytes", self.size.stored_mb, topic=topic)
+                 "--megabytes", megabytes, topic=topic)
 
     def wait(self, topic: str, goal: str, without: int = -1, interval_ms: int = 10) -> list[int]:
         """Waits until all brokers but `without` report a goal of `garam-bench await`. Returns the leaders."""
@@ -125,9 +136,13 @@ class Trial:
             self.note_version(client.read()["version"])
             yield client
 
-    def stock_load(self, name: str, client: Client, workload: str, topic: str, is_warm: bool = False) -> Result:
-        """Measures a workload of a stock client. `is_warm` says that this client has run the workload before."""
+    def warm_stock_client(self, name: str, client: Client, workload: str, topic: str, is_warm: bool = False) -> None:
+        """Also warms the brokers for this client. `is_warm` says that the client has run the workload before."""
         if name == "Java" and not is_warm:
             client.ask(workload, topic, self.size.java_warm_s)
         scenarios.settle(self.cluster, lambda: client.ask(workload, topic, self.size.settle_s))
+
+    def stock_load(self, name: str, client: Client, workload: str, topic: str, is_warm: bool = False) -> Result:
+        """Measures a workload of a stock client, after warm_stock_client()."""
+        self.warm_stock_client(name, client, workload, topic, is_warm)
         return dict(scenarios.metered(self.cluster, lambda: client.ask(workload, topic, self.size.headline_s)))

@@ -12,6 +12,12 @@
       <artifactId>kafka_2.13</artifactId>
       <version>4.4.0</version>
     </dependency>
+    <!-- kafka-producer-perf-test -->
+    <dependency>
+      <groupId>org.apache.kafka</groupId>
+      <artifactId>kafka-tools</artifactId>
+      <version>4.4.0</version>
+    </dependency>
     <!-- Errors only, on standard error: log4j's own default. -->
     <dependency>
       <groupId>org.apache.logging.log4j</groupId>

@@ -21,7 +21,7 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
  * The headline workloads of bench/run through Kafka's Java client.
  *
  * <p>The arguments are client properties, as KEY=VALUE. Each input line is a command,
- * `rtt|produce|fetch|stall TOPIC SECONDS`, and gets one line of JSON. A client error ends the process.
+ * `rtt|produce|produce-defaults|fetch|stall TOPIC SECONDS`, and gets one line of JSON. A client error ends the process.
  */
 public class JavaLoad {
     static final Properties PROPERTIES = new Properties();
@@ -41,7 +41,8 @@ public class JavaLoad {
             double cpuBefore = cpuSeconds();
             String fields = switch (words[0]) {
                 case "rtt" -> roundTrips(words[1], nanos);
-                case "produce" -> produceBatches(words[1], nanos);
+                case "produce" -> produceBatches(words[1], nanos, false);
+                case "produce-defaults" -> produceBatches(words[1], nanos, true);
                 case "fetch" -> readRepeatedly(words[1], nanos);
                 case "stall" -> longestStall(words[1], nanos);
                 default -> throw new IllegalArgumentException("unknown command " + words[0]);
@@ -91,14 +92,16 @@ public class JavaLoad {
             + ",\"p999\":" + micros.get((int) (count * 0.999)) + ",\"max\":" + micros.get(count - 1) + "}";
     }
 
-    static String produceBatches(String topic, long nanos) {
-        try (var producer = connectedProducer(topic, Map.of("batch.size", "131072"))) {
+    /** With `hasDefaults`, the producer keeps its batch size and chooses the partitions. */
+    static String produceBatches(String topic, long nanos, boolean hasDefaults) {
+        try (var producer = connectedProducer(topic, hasDefaults ? Map.of() : Map.of("batch.size", "131072"))) {
             int partitions = producer.partitionsFor(topic).size();
             byte[] value = new byte[1024];
             long began = System.nanoTime();
             long sent = 0;
-            while (System.nanoTime() - began < nanos) {
-                producer.send(new ProducerRecord<>(topic, (int) (sent++ % partitions), null, value), JavaLoad::check);
+            for (; System.nanoTime() - began < nanos; ++sent) {
+                Integer partition = hasDefaults ? null : Integer.valueOf((int) (sent % partitions));
+                producer.send(new ProducerRecord<>(topic, partition, null, value), JavaLoad::check);
             }
             producer.flush();
             return throughput(sent * value.length, System.nanoTime() - began);

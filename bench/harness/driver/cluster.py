@@ -27,6 +27,7 @@ class Cluster:
         self.data = paths.DATA / f"cluster-{self.base_port}"
         self.members = {node: BrokerProcess(self.data, node) for node in self.nodes()}
         self.ready_s = None
+        self.is_behind_proxy = False  # Whether the brokers reach each other through delay_proxy.py.
 
     # What a kind of cluster says.
     def command(self, node):
@@ -52,6 +53,10 @@ class Cluster:
 
     def peer_port(self, node):
         return self.base_port + 100 + node - 1
+
+    def proxied_ports(self) -> list[int]:
+        """The ports that brokers connect to, if they are behind the proxy."""
+        return [self.peer_port(node) for node in self.nodes()]
 
     def folder(self, node):
         return self.members[node].data

@@ -2,7 +2,7 @@
 
 import subprocess
 
-from harness.driver import paths
+from harness.driver import delay_proxy, paths
 from harness.driver.cluster import Cluster
 from harness.driver.kafka import LONG_MAX
 from tools.cluster import properties
@@ -45,4 +45,7 @@ class Garam(Cluster):
         for node in self.nodes():
             self.folder(node).mkdir(parents=True)
             metrics = {"garam.http.listener": f"127.0.0.1:{self.metrics_port(node)}"} if self.metrics else {}
-            properties.write(self.config(node), self.common_settings(node) | security | self.settings | metrics)
+            settings = self.common_settings(node) | security | self.settings | metrics
+            if self.is_behind_proxy:
+                settings["garam.control.listener"] = f"{delay_proxy.BACK_HOST}:{self.peer_port(node)}"
+            properties.write(self.config(node), settings)

@@ -5,7 +5,7 @@ import shutil
 import subprocess
 import sys
 
-from harness.driver import paths, procfs
+from harness.driver import delay_proxy, paths, procfs
 from harness.driver.cluster import Cluster
 from tools.cluster import properties
 from tools.cluster.readiness import StartError
@@ -54,6 +54,23 @@ class Kafka(Cluster):
     def command(self, node):
         return [*self._java(), "kafka.Kafka", str(self.config(node))]
 
+    def _replication_port(self, node: int) -> int:
+        return self.base_port + 200 + node - 1
+
+    def proxied_ports(self) -> list[int]:
+        return super().proxied_ports() + [self._replication_port(node) for node in self.nodes()]
+
+    def _proxied_listeners(self, node: int) -> dict[str, str]:
+        """Replication gets a listener of its own, so that the proxy does not delay clients."""
+        def listeners(host: str) -> str:
+            return (f"{self.listener}://127.0.0.1:{self.port(node)},CONTROLLER://{host}:{self.peer_port(node)},"
+                    f"REPLICATION://{host}:{self._replication_port(node)}")
+
+        protocols = ",".join(f"{name}:{self.listener}" for name in (self.listener, "CONTROLLER", "REPLICATION"))
+        return {"listeners": listeners(delay_proxy.BACK_HOST),
+                "advertised.listeners": listeners(delay_proxy.FRONT_HOST),
+                "listener.security.protocol.map": protocols, "inter.broker.listener.name": "REPLICATION"}
+
     def configure(self):
         fetch_jars()
         security = self.set_up_tls()
@@ -70,7 +87,7 @@ class Kafka(Cluster):
                 # Space of deleted topics comes back between two scenarios.
                 "log.segment.delete.delay.ms": 200,
                 "log.initial.task.delay.ms": 1000,
-            } | security | self.settings
+            } | security | (self._proxied_listeners(node) if self.is_behind_proxy else {}) | self.settings
             properties.write(self.config(node), settings)
         self.format(self.nodes())
 

@@ -21,6 +21,7 @@ h2 { margin-top: 1.8em; } p, small { color: var(--weak); }
 figure { margin: 0; } figcaption { font-size: 13px; } figcaption small { display: block; }
 svg { width: 100%; display: block; } svg text { font-size: 11px; fill: var(--text); }
 .garam { fill: var(--garam); } .kafka { fill: var(--kafka); } .floor { fill: var(--floor); }
+.baseline { fill: var(--garam); opacity: 0.45; }
 .range { stroke: var(--text); } .grid { stroke: var(--line); }
 .goal { stroke: var(--good); stroke-width: 2; stroke-dasharray: 3 2; }
 .scroll { overflow-x: auto; } .scroll svg { min-width: 800px; }
@@ -36,12 +37,17 @@ def element(tag: str, content: str) -> str:
     return f"<{tag}>{html.escape(content)}</{tag}>"
 
 
-def table_of(lines: list[Line]) -> str:
+def html_table(content: text.Table, verdicts: list[bool | None]) -> str:
+    """`verdicts` colours the rows below the headings, as far as it goes."""
     styles = {True: ' class="met"', False: ' class="missed"', None: ""}
-    head = "".join(element("th", heading) for heading in text.HEADINGS)
-    body = "\n".join(f"<tr{styles[line.is_met]}>{''.join(element('td', cell) for cell in text.cells(line))}</tr>"
-                     for line in lines)
+    head = "".join(element("th", heading) for heading in content[0])
+    body = "\n".join(f"<tr{styles[is_met]}>{''.join(element('td', cell) for cell in row)}</tr>"
+                     for row, is_met in itertools.zip_longest(content[1:], verdicts))
     return f'<div class="scroll"><table><thead><tr>{head}</tr></thead><tbody>\n{body}</tbody></table></div>'
+
+
+def table_of(lines: list[Line]) -> str:
+    return html_table(text.table_of(lines), [line.is_met for line in lines])
 
 
 def card(line: Line) -> str:
@@ -64,6 +70,8 @@ def body_of(results: Result) -> list[str]:
                   f'<div class="scroll">{plots.ratios(compared)}</div>']
     for section, group in itertools.groupby(lines, lambda line: line.section):
         parts += [element("h2", section[0].upper() + section[1:]), '<div class="cards">', *map(card, group), "</div>"]
+    if intervals := text.over_time(results):
+        parts += [element("h2", "Mixed load over time"), html_table(intervals, [])]
     return [*parts, element("h2", "All results"), table_of(lines)]
 
 

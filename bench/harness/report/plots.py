@@ -11,7 +11,7 @@ from harness.report.targets import Basis
 WIDTH = 1000
 BAR, BAR_STEP = 11, 14
 RATIO_LEFT, RATIO_RIGHT, RATIO_STEP = 470, 940, 20
-CARD_WIDTH, CARD_LEFT, CARD_RIGHT = 320, 46, 262
+CARD_WIDTH, CARD_LEFT, CARD_RIGHT = 320, 52, 262
 
 
 def svg(width: int, height: float, name: str, parts: list[str]) -> str:
@@ -36,13 +36,14 @@ def target_value(line: Line) -> float | None:
         return target.limit
     if target.basis == Basis.FLOOR:
         return target.limit * statistics.median(line.floor)
-    return statistics.median(line.kafka) * (target.limit if line.row.metric.more_is_better else 1 / target.limit)
+    other = line.kafka if target.basis == Basis.KAFKA else line.baseline
+    return statistics.median(other) * (target.limit if line.row.metric.more_is_better else 1 / target.limit)
 
 
 def bars(line: Line) -> str:
     """One row's medians on a linear scale from zero, with their ranges and the target."""
-    series = [(name, values) for name, values in (("Kafka", line.kafka), ("Garam", line.garam), ("floor", line.floor))
-              if values]
+    named = {"Kafka": line.kafka, "Garam": line.garam, "baseline": line.baseline, "floor": line.floor}
+    series = [(name, values) for name, values in named.items() if values]
     goal = target_value(line)
     highest = max(goal or 0, *(max(values) for _, values in series)) or 1
     height = BAR_STEP * len(series) + 4

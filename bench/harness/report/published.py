@@ -5,10 +5,10 @@ import io
 import re
 import statistics
 
-from harness.clients import Result
+from harness.clients import STOCK_CLIENTS, Result
 from harness.driver import table
 from harness.report import plots, summary, text
-from harness.report.rows import Metric, Row
+from harness.report.rows import BESIDE_REPLAYS, Metric, Row
 from harness.report.summary import Line
 
 SERIES = ("kafka", "garam", "times_better", "floor")
@@ -51,6 +51,24 @@ SHOWN = {
          "rise of produce p99 during that copy"),
     ),
 }
+#: These follow the rows of SHOWN if the data has the first of them. Older results lack it.
+SHOWN_IF_MEASURED = {
+    "load": (
+        ("S2", "each system's kafka-producer-perf-test on Garam, rate", "each kafka-producer-perf-test on Garam"),
+        ("S1", "100 B, Garam F and Kafka P, librdkafka, p50", "one record, librdkafka, defaults, p50"),
+        ("S5", "12 partitions, Java, defaults, rate", "12 partitions, Java, defaults"),
+        ("S5", "1,000 partitions, Java, defaults, rate", "1,000 partitions, Java, defaults"),
+        ("S5", "1,000 partitions, 1 KiB batches, defaults, broker CPU", "small batches, defaults, broker CPU"),
+        *(("S7", f"page cache, {client}, first read, rate", f"first read, {client}") for client in STOCK_CLIENTS),
+        *(("S7", f"page cache, {client}, rate", f"repeated read, {client}") for client in STOCK_CLIENTS),
+        *(("S7", f"{BESIDE_REPLAYS}, {metric}", f"produce beside four replays, {metric}")
+          for metric in ("p50", "p99", "consumers' rate")),
+    ),
+    "operation": (
+        ("S10", "copy of 1,000 MB to an empty broker, producer's p50 relative to before",
+         "rise of produce p50 during that copy"),
+    ),
+}
 
 
 def statistics_of(samples: list[float]) -> list[str]:
@@ -73,11 +91,12 @@ def data_of(results: Result) -> str:
 
 
 def shown_lines(data: str, name: str) -> list[Line]:
-    """The lines of SHOWN[name]. Raises ValueError if the data lacks one, or has it for only one system."""
+    """The lines of a table. Raises ValueError if the data lacks a row that it must show, or has only one system."""
     records = {(re.sub(r"^(S\d+) .*", r"\1", record["scenario"]), record["what"]): record
                for record in csv.DictReader(io.StringIO(data))}
+    added = SHOWN_IF_MEASURED[name]
     lines = []
-    for scenario, what, title in SHOWN[name]:
+    for scenario, what, title in SHOWN[name] + (added if added[0][:2] in records else ()):
         record = records.get((scenario, what))
         if record is None or not record["times_better"]:
             raise ValueError(f'the results do not compare the systems in "{scenario}: {what}"')

@@ -4,9 +4,9 @@ import dataclasses
 from collections.abc import Iterator
 
 from harness.clients import STOCK_CLIENTS
-from harness.report.targets import Target, at_least, at_most, beats_kafka, near_floor
+from harness.report.targets import Target, at_least, at_most, beats_baseline, beats_kafka, near_floor
 from harness.sizes import FULL, Size
-from harness.trial import MODES
+from harness.trial import MODES, PROBE_PER_S
 
 
 @dataclasses.dataclass(frozen=True)
@@ -27,6 +27,7 @@ class Row:
     target: Target | None = None
     floor: str | None = None  # The floor's measurement, if it has another name.
     kafka: str | None = None  # Kafka's measurement, if it has another name.
+    kafka_on: str = "kafka"  # The system that Kafka's measurement ran on. Kafka's tool runs on Garam.
 
 
 P50, P99, P999 = Metric("p50_us", "p50", "µs"), Metric("p99_us", "p99", "µs"), Metric("p999_us", "p99.9", "µs")
@@ -45,15 +46,18 @@ STALL = Metric("stall_ms", "write stall", "ms")
 WORST_STALL = Metric("stall_ms", "worst write stall", "ms", shows_worst=True)
 OTHER_STALL = Metric("stall_ms", "stall of another topic", "ms")
 IN_SYNC, TOTAL_CPU = Metric("in_sync_s", "until in sync", "s"), Metric("cpu_s", "broker CPU", "s")
+BESIDE_REPLAYS = f"100 B at {PROBE_PER_S}/s beside 4 replaying consumers, defaults"
+#: One value for each interval of the mixed load.
+OVER_TIME = (RATE, P999, PEAK_RSS, Metric("disk_gb", "disk space", "GB"))
 #: The targets for many partitions apply to these numbers of partitions.
 TARGET_SIZE = FULL
 
 
 def rows(title: str, measurement: str, *metrics: Metric | tuple[Metric, Target | None],
-         floor: str | None = None, kafka: str | None = None) -> Iterator[Row]:
+         floor: str | None = None, kafka: str | None = None, kafka_on: str = "kafka") -> Iterator[Row]:
     for entry in metrics:
         metric, target = entry if isinstance(entry, tuple) else (entry, None)
-        yield Row(f"{title}, {metric.label}", measurement, metric, target, floor, kafka)
+        yield Row(f"{title}, {metric.label}", measurement, metric, target, floor, kafka, kafka_on)
 
 
 def empty_cluster(_: Size) -> Iterator[Row]:
@@ -72,6 +76,8 @@ def round_trip(_: Size) -> Iterator[Row]:
         for rate in (100, 1000):
             yield from rows(f"100 B at {rate:,}/s, {mode}", f"rtt 100 B at {rate}/s {mode}", P50, P99, E2E_P50, E2E_P99)
     yield from rows("100 B, Garam F and Kafka P", "rtt 100 B F", P50, P99, kafka="rtt 100 B P")
+    yield from rows("100 B, Garam F and Kafka P, librdkafka", "rtt librdkafka F", (P50, beats_kafka(2)), P99,
+                    floor="rtt 100 B F", kafka="rtt librdkafka P")
 
 
 def batches(_: Size) -> Iterator[Row]:
@@ -89,6 +95,8 @@ def batches(_: Size) -> Iterator[Row]:
     for suffix in ("", several):
         yield from rows(f"acks=all, Garam F and Kafka P{suffix}", f"produce acks=all F{suffix}", RATE, BYTE_CPU,
                         floor="produce acks=all F", kafka=f"produce acks=all P{suffix}")
+    yield from rows("each system's kafka-producer-perf-test on Garam", "perf test of Garam", (RATE, beats_kafka(1.5)),
+                    Metric("client_cpu_s_per_gb", "tool's CPU", "s/GB"), kafka="perf test of Kafka", kafka_on="garam")
 
 
 def unbatched(_: Size) -> Iterator[Row]:
@@ -111,6 +119,12 @@ def many_partitions(size: Size) -> Iterator[Row]:
     for mode in MODES:
         yield from rows(f"{title} at 20 MB/s, {mode}", f"many partitions at 20 MB/s {mode}", RATE, P99)
         yield from rows(f"{title}, {mode}", f"many partitions {mode}", RATE, BYTE_CPU, PEAK_RSS)
+    yield from rows("12 partitions, Java, defaults", "Java defaults, few partitions", (RATE, beats_kafka(2)))
+    yield from rows(f"{title}, Java, defaults", "Java defaults, many partitions",
+                    (RATE, beats_kafka(1.5) if applies else None))
+    cpu = Metric("cpu_us_per_append", "broker CPU", "µs per batch and replica")
+    yield from rows(f"{title}, 1 KiB batches, defaults", "small batches", RATE,
+                    (cpu, beats_baseline(2) if applies else None))
 
 
 def large_cluster(size: Size) -> Iterator[Row]:
@@ -140,11 +154,15 @@ def fan_out(_: Size) -> Iterator[Row]:
 def catch_up(_: Size) -> Iterator[Row]:
     yield from rows("page cache", "fetch", (RATE, beats_kafka(1.25)), (BYTE_CPU, beats_kafka(1)))
     for client in STOCK_CLIENTS:
-        yield from rows(f"page cache, {client}", f"fetch {client}", RATE, BYTE_CPU)
+        yield from rows(f"page cache, {client}, first read", f"first fetch {client}", (RATE, beats_kafka(1)), BYTE_CPU)
+        yield from rows(f"page cache, {client}", f"fetch {client}", (RATE, beats_kafka(1)), BYTE_CPU)
+    yield from rows(BESIDE_REPLAYS, "beside replays", (P50, beats_kafka(1)), (P99, beats_kafka(1)),
+                    (dataclasses.replace(RATE, label="consumers' rate"), beats_kafka(1)),
+                    dataclasses.replace(REQUESTS, label="producer's rate", is_ranked=False))
     yield from rows("producer without consumers", "producer alone", P99)
     for count in (1, 4):
         yield from rows(f"cold, {consumers(count)}", f"cold read {count}", RATE,
-                        Metric("producer_p99_us", "producer's p99", "µs"),
+                        (Metric("producer_p99_us", "producer's p99", "µs"), beats_kafka(10) if count == 4 else None),
                         Metric("disk_percent", "read from the disk", "% of the topic", is_ranked=False))
 
 
@@ -174,9 +192,14 @@ def recovery(size: Size) -> Iterator[Row]:
     yield from rows(f"restart of one broker with {stored}", "restart", IN_SYNC, TOTAL_CPU)
     yield from rows(f"kill -9 of all brokers with {stored}", "all killed", Metric("writable_s", "until writable", "s"),
                     IN_SYNC, TOTAL_CPU)
-    yield from rows(f"copy of {stored} to an empty broker", "empty disk", (RATE, at_least(300)),
-                    Metric("p99_us", "producer's p99", "µs"),
-                    (Metric("p99_factor", "producer's p99 relative to before", "times"), at_most(2)))
+    copy = f"copy of {stored} to an empty broker"
+    yield from rows(copy, "empty disk", (RATE, at_least(300)),
+                    Metric("beside_mb_per_s", "rate beside a producer", "MB/s", is_ranked=False))
+    for name, factor in (("p50", 3), ("p99", 2)):
+        label = f"producer's {name}"
+        yield from rows(copy, "empty disk", Metric(f"rest_{name}_us", f"{label} before", "µs"),
+                        Metric(f"{name}_us", label, "µs"),
+                        (Metric(f"{name}_factor", f"{label} relative to before", "times"), at_most(factor)))
     applies = size.restart_partitions == TARGET_SIZE.restart_partitions
     yield from rows(f"restart of a broker with {size.restart_partitions:,} partitions", "large restart",
                     Metric("leaders_s", "until all have leaders", "s"), (TOTAL_CPU, at_most(5) if applies else None))
@@ -187,6 +210,11 @@ def with_tls(_: Size) -> Iterator[Row]:
         yield from rows(f"round trip, 100 B, {mode}", f"TLS rtt {mode}", P50, P99)
         yield from rows(f"batches, acks=all, {mode}", f"TLS produce {mode}", RATE, BYTE_CPU)
     yield from rows("reading from the page cache", "TLS fetch", RATE, BYTE_CPU)
+
+
+def mixed(size: Size) -> Iterator[Row]:
+    yield from rows(f"for {size.mixed_s:,g} s", "mixed", *OVER_TIME,
+                    Metric("compacted_mb", "size of the compacted topic", "MB", is_ranked=False))
 
 
 SECTIONS = {
@@ -202,6 +230,7 @@ SECTIONS = {
     "S9 failover": (failover,),
     "S10 recovery": (recovery,),
     "TLS": (with_tls,),
+    "mixed load": (mixed,),
 }
 
 

@@ -12,6 +12,8 @@ from harness.sizes import FULL
 OTHERS_SHARE_MAX = 0.10
 STEAL_SHARE_MAX = 0.02
 COMPILER_SHARE_NOTED = 0.10
+#: A row is marked if the baseline is better by more than this share.
+WORSE_SHARE = 0.05
 Samples = dict[int, list[float]]  # By round.
 
 
@@ -24,12 +26,19 @@ class Line:
     floor: list[float]
     times_better: list[float]  # Than Kafka, within each round.
     times_floor: list[float]
+    baseline: list[float] = dataclasses.field(default_factory=list)
+    times_baseline: list[float] = dataclasses.field(default_factory=list)  # Better than it, within each round.
+
+    @property
+    def is_worse_than_baseline(self) -> bool:
+        return bool(self.times_baseline) and statistics.median(self.times_baseline) * (1 + WORSE_SHARE) < 1
 
     @property
     def is_met(self) -> bool | None:
         if self.row.target is None:
             return None
-        values = {Basis.VALUE: self.garam, Basis.KAFKA: self.times_better, Basis.FLOOR: self.times_floor}
+        values = {Basis.VALUE: self.garam, Basis.KAFKA: self.times_better, Basis.BASELINE: self.times_baseline,
+                  Basis.FLOOR: self.times_floor}
         return self.row.target.is_met(values[self.row.target.basis])
 
 
@@ -55,22 +64,29 @@ def ratios(above: Samples, below: Samples) -> list[float]:
     return [dividend / divisor for dividend, divisor in pairs if dividend > 0 and divisor > 0]
 
 
+def times_better(garam: Samples, other: Samples, metric: Metric) -> list[float]:
+    if not metric.is_ranked:
+        return []
+    return ratios(garam, other) if metric.more_is_better else ratios(other, garam)
+
+
 def line_of(results: Result, section: str, row: Row) -> Line:
-    kafka = samples_of(results, "kafka", row.kafka or row.measurement, row.metric)
+    kafka = samples_of(results, row.kafka_on, row.kafka or row.measurement, row.metric)
     garam = samples_of(results, "garam", row.measurement, row.metric)
+    baseline = samples_of(results, "baseline", row.measurement, row.metric)
     floor = samples_of(results, "floor", row.floor or row.measurement, row.metric)
-    if results.get("tls", True):  # The targets and the floor are for plaintext. An old file does not say what it is.
+    # The targets and the floor are for plaintext without a delay. An old file does not say whether it used TLS.
+    if results.get("tls", True) or results.get("delay_ms"):
         row, floor = dataclasses.replace(row, target=None), {}
-    better = ratios(garam, kafka) if row.metric.more_is_better else ratios(kafka, garam)
-    return Line(section, row, pooled(kafka), pooled(garam), pooled(floor), better if row.metric.is_ranked else [],
-                ratios(garam, floor))
+    return Line(section, row, pooled(kafka), pooled(garam), pooled(floor), times_better(garam, kafka, row.metric),
+                ratios(garam, floor), pooled(baseline), times_better(garam, baseline, row.metric))
 
 
 def lines_of(results: Result) -> list[Line]:
-    """Omits the rows that neither system has measured."""
+    """Omits the rows that no system has measured."""
     size = dataclasses.replace(FULL, **results.get("size", {}))
     lines = [line_of(results, section, row) for section, listed in rows.by_section(size).items() for row in listed]
-    return [line for line in lines if line.kafka or line.garam]
+    return [line for line in lines if line.kafka or line.garam or line.baseline]
 
 
 def machine_notes(measured: list[Result]) -> list[str]:

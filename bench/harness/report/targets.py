@@ -10,6 +10,7 @@ class Basis(enum.Enum):
 
     VALUE = enum.auto()  # Garam's value.
     KAFKA = enum.auto()  # How many times better than Kafka Garam is.
+    BASELINE = enum.auto()  # How many times better than the build of --baseline it is.
     FLOOR = enum.auto()  # Garam's value divided by the floor.
 
 
@@ -20,8 +21,8 @@ class Target:
     is_minimum: bool
 
     def __str__(self) -> str:
-        suffix = {Basis.VALUE: "", Basis.KAFKA: "x Kafka", Basis.FLOOR: "x floor"}[self.basis]
-        return f"{'≥' if self.is_minimum else '≤'} {self.limit:g}{suffix}"
+        suffix = {Basis.VALUE: "", Basis.KAFKA: "x Kafka", Basis.BASELINE: "x baseline", Basis.FLOOR: "x floor"}
+        return f"{'≥' if self.is_minimum else '≤'} {self.limit:g}{suffix[self.basis]}"
 
     def is_met(self, values: list[float]) -> bool | None:
         """Judges the median of the basis over the rounds. None if the run has not measured it."""
@@ -41,6 +42,10 @@ def at_least(limit: float) -> Target:
 
 def beats_kafka(times: float) -> Target:
     return Target(Basis.KAFKA, times, is_minimum=True)
+
+
+def beats_baseline(times: float) -> Target:
+    return Target(Basis.BASELINE, times, is_minimum=True)
 
 
 def near_floor(times: float) -> Target:

@@ -4,6 +4,7 @@ import os
 import signal
 import time
 
+from harness import clients
 from harness.clients import Client, Result
 from harness.driver import load, scenarios
 from harness.driver.scenarios import Shape
@@ -43,6 +44,26 @@ def many(trial: Trial) -> None:
                    scenarios.produce(trial.cluster, trial.window, topic, SPREAD.at(SPREAD_MB_PER_S)))
         trial.note(f"many partitions {mode}", scenarios.produce(trial.cluster, trial.window, topic, SPREAD_BATCHES))
         trial.remove_topics()
+
+
+def java_defaults(trial: Trial) -> None:
+    """The Java producer chooses its batch size and the partitions, and the topics have the default durability."""
+    if not clients.has_java():
+        return
+    with trial.stock_client("Java") as client:
+        for name, count in (("few", scenarios.PARTITIONS), ("many", trial.size.partitions)):
+            with trial.topic(count) as topic:
+                trial.note(f"Java defaults, {name} partitions",
+                           trial.stock_load("Java", client, "produce-defaults", topic, is_warm=name == "many"))
+
+
+def small_batches(trial: Trial) -> None:
+    """A closed loop, because at a fixed rate a faster broker would spend the time it saves on more frequent syncs."""
+    with trial.topic(trial.size.partitions) as topic:
+        result = scenarios.produce(trial.cluster, trial.sustained, topic, SPREAD)
+        if appends := trial.cluster.brokers * result.get("megabytes", 0) * 1e6 / SPREAD.record_bytes:
+            result["cpu_us_per_append"] = 1e6 * result["broker_cpu_s"] / appends
+        trial.note("small batches", result)
 
 
 def large(trial: Trial) -> None:

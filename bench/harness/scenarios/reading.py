@@ -2,6 +2,7 @@
 
 import concurrent.futures
 import dataclasses
+import functools
 import os
 import pathlib
 import time
@@ -10,12 +11,15 @@ from harness import clients
 from harness.clients import Result
 from harness.driver import load, scenarios
 from harness.driver.scenarios import PARTITIONS, Shape
-from harness.trial import WAIT_S, Trial
+from harness.trial import PROBE, WAIT_S, Trial
 
 STEADY = Shape(batch_bytes=16 << 10, producers=1)
 STEADY_MB_PER_S = 10
 TAIL_CONSUMERS = (1, 4, 16)
 COLD_CONSUMERS = (1, 4)
+REPLAYING_CONSUMERS = 4
+#: A stock client finishes the pass over the topic that it has begun, and no pass is shorter than this.
+ONE_PASS_S = 0.005
 #: Longer than Garam waits before it returns a leadership to the preferred replica.
 LEADER_SETTLE_S = 10
 
@@ -85,14 +89,62 @@ def cold_read(trial: Trial, topic: str, written: str, consumers: int) -> Result:
                 disk_percent=100 * used["read_mib"] * 1.048576 / reads[0]["megabytes"])
 
 
-def catch_up(trial: Trial) -> None:
-    with trial.topic(PARTITIONS, "P") as topic, trial.topic(3, "P") as written:
-        trial.fill(topic)
-        write_back(topic_files(trial, topic), evicts=False)
-        trial.note("fetch", scenarios.fetch(trial.cluster, trial.headline, topic))
-        for name in clients.installed_stock_clients():
-            with trial.stock_client(name) as client:
-                trial.note(f"fetch {name}", trial.stock_load(name, client, "fetch", topic))
+def filled_topic(trial: Trial, megabytes: float) -> str:
+    """A new topic that has never been read. Its pages are cached and clean."""
+    topic = trial.create(PARTITIONS, "P")
+    trial.wait(topic, "writable")
+    trial.fill(topic, megabytes)
+    write_back(topic_files(trial, topic), evicts=False)
+    return topic
+
+
+def stored_topic(trial: Trial) -> str:
+    """An earlier step may have read this topic."""
+    trial.stored = trial.stored or filled_topic(trial, trial.size.stored_mb)
+    return trial.stored
+
+
+def stock(name: str, trial: Trial) -> None:
+    if name not in clients.installed_stock_clients():
+        return
+    warming = filled_topic(trial, trial.size.stored_mb / 10)
+    trial.stored = topic = filled_topic(trial, trial.size.stored_mb)
+    with trial.stock_client(name) as client:
+        trial.warm_stock_client(name, client, "fetch", warming)
+        for measurement, seconds in ((f"first fetch {name}", ONE_PASS_S), (f"fetch {name}", trial.size.headline_s)):
+            read = functools.partial(client.ask, "fetch", topic, seconds)
+            trial.note(measurement, scenarios.metered(trial.cluster, read))
+
+
+def raw(trial: Trial) -> None:
+    trial.note("fetch", scenarios.fetch(trial.cluster, trial.headline, stored_topic(trial)))
+
+
+def probe_beside_replays(trial: Trial, topic: str, probed: str, seconds: float) -> Result:
+    """The producer's latency and the consumers' megabytes. All begin together, and run equally long."""
+    def run(topic: str, *command: object) -> Result:
+        return dict(load.run(trial.cluster, *command, "--seconds", seconds, topic=topic))
+
+    with concurrent.futures.ThreadPoolExecutor(REPLAYING_CONSUMERS) as pool:
+        consumers = [pool.submit(run, topic, "fetch", "--again") for _ in range(REPLAYING_CONSUMERS)]
+        writes = run(probed, *PROBE, "--warmup", 0)
+        reads = [consumer.result() for consumer in consumers]
+    return writes | {"megabytes": sum(read["megabytes"] for read in reads),
+                     "seconds": max(read["seconds"] for read in reads),
+                     "client_cpu_s": sum(each["client_cpu_s"] for each in (writes, *reads))}
+
+
+def replay(trial: Trial) -> None:
+    topic = stored_topic(trial)
+    with trial.topic(1) as probed:
+        run = functools.partial(probe_beside_replays, trial, topic, probed)
+        scenarios.settle(trial.cluster, lambda: run(trial.size.settle_s))
+        trial.note("beside replays", scenarios.metered(trial.cluster, lambda: run(trial.size.sustained_s)))
+
+
+def cold(trial: Trial) -> None:
+    topic = stored_topic(trial)
+    with trial.topic(3, "P") as written:
         if not trial.is_kafka:
             empty_own_cache(trial, [topic, written])
         trial.note("producer alone",

@@ -16,9 +16,9 @@ def raw(trial: Trial) -> None:
                 trial.note(f"rtt 100 B at {rate}/s {mode}", scenarios.round_trip(cluster, window, topic, 100, rate))
 
 
-def stock(trial: Trial) -> None:
-    with trial.topic(1, "P") as cached, trial.topic(1, "F") as synced:
-        for name in clients.installed_stock_clients():
-            with trial.stock_client(name) as client:
-                trial.note(f"rtt {name} P", trial.stock_load(name, client, "rtt", cached))
-                trial.note(f"rtt {name} F", trial.stock_load(name, client, "rtt", synced, is_warm=True))
+def stock(name: str, trial: Trial) -> None:
+    if name not in clients.installed_stock_clients():
+        return
+    with trial.topic(1, "P") as cached, trial.topic(1, "F") as synced, trial.stock_client(name) as client:
+        trial.note(f"rtt {name} P", trial.stock_load(name, client, "rtt", cached))
+        trial.note(f"rtt {name} F", trial.stock_load(name, client, "rtt", synced, is_warm=True))

@@ -1,9 +1,12 @@
 """S2, S3 and S4: the highest rate of batches, of single small records, and of large records."""
 
 import dataclasses
+import functools
+import os
 
 from harness import clients
-from harness.driver import scenarios
+from harness.clients import Result
+from harness.driver import kafka, paths, scenarios
 from harness.driver.scenarios import BULK, PARTITIONS, Shape, Window
 from harness.trial import MODES, Trial
 
@@ -13,6 +16,9 @@ UNBATCHED = Shape(record_bytes=100, batch_bytes=0, producers=5)
 UNBATCHED_PER_S = 5000
 #: The largest record that fits the default batch limit of both systems, with its headers.
 LARGE = Shape(record_bytes=1_048_000, batch_bytes=0, in_flight=1, producers=3, consumers=1)
+#: With the heap and the collector of Kafka's script, and a locale that prints a decimal point.
+KAFKA_PERF_TEST = ("java", "-Xmx512m", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20", "-Duser.language=en",
+                   "-cp", f"{paths.KAFKA_JARS}/*", "org.apache.kafka.tools.ProducerPerformance")
 
 
 def on_new_topic(trial: Trial, name: str, mode: str, shape: Shape, window: Window,
@@ -41,6 +47,30 @@ def stock_batches(trial: Trial) -> None:
                 with trial.topic(STOCK_PARTITIONS, mode) as topic:
                     trial.note(f"produce {name} {mode}",
                                trial.stock_load(name, client, "produce", topic, is_warm=mode != MODES[0]))
+
+
+def run_perf_test(trial: Trial, program: tuple[object, ...], topic: str) -> Result:
+    """The rate is that of the steady state. The CPU time includes the tool's start and its warm-up."""
+    records = trial.size.tool_records
+    warm_up = records // 4
+    before = os.times()
+    output = clients.output_of([*program, *clients.perf_test_options(trial.cluster, topic, records),
+                                "--warmup-records", warm_up])
+    after = os.times()
+    return {"megabytes": records * clients.PERF_TEST_RECORD_BYTES / 1e6,
+            "seconds": records / clients.perf_test_rate(output, records - warm_up),
+            "client_cpu_s": after.children_user + after.children_system - before.children_user - before.children_system}
+
+
+def perf_tests(trial: Trial) -> None:
+    programs: dict[str, tuple[object, ...]] = {"Garam": (paths.PRODUCER_PERF_TEST,)}
+    if kafka.missing_tool() is None:
+        kafka.fetch_jars()
+        programs["Kafka"] = KAFKA_PERF_TEST
+    for owner, program in programs.items():
+        with trial.topic(PARTITIONS) as topic:
+            trial.note(f"perf test of {owner}",
+                       scenarios.metered(trial.cluster, functools.partial(run_perf_test, trial, program, topic)))
 
 
 def unbatched(trial: Trial) -> None:
