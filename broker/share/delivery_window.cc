@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <limits>
 #include <numeric>
 #include <utility>
 
@@ -17,6 +18,9 @@ namespace {
 constexpr int64_t kWindowOffsetsMax = static_cast<int64_t>(kShareRangesMax) - 1;
 // A fetch can hold unsent records at least this long. It exceeds the time to confirm the leader.
 constexpr Duration kUnsentLockDurationMin = Millis(15'000);
+// WriteShareGroupState can store any count. That of an available record must not overflow when the
+// record is delivered.
+constexpr int16_t kAvailableDeliveryCountMax = std::numeric_limits<int16_t>::max() - 1;
 
 // Calls `visit(first, last, type)` for each run of offsets with one type.
 template <class Visit>
@@ -63,8 +67,11 @@ DeliveryWindow::DeliveryWindow(const ShareState& state)
     GARAM_CHECK(end_ <= range.first && range.first <= range.last);
     GARAM_CHECK(range.state != DeliveryState::kAcquired);
     if (end_ < range.first) Append(range.first - 1, DeliveryState::kAvailable);
+    const int16_t deliveries = range.state == DeliveryState::kAvailable
+                                   ? std::min(range.delivery_count, kAvailableDeliveryCountMax)
+                                   : range.delivery_count;
     ranges_.emplace_hint(ranges_.end(), range.first,
-                         Range{range.last, range.state, range.delivery_count, range.rejected});
+                         Range{range.last, range.state, deliveries, range.rejected});
     end_ = range.last + 1;
   }
   Normalize();

@@ -70,6 +70,15 @@ TEST_F(DeliveryWindowTest, BatchOptimizedRoundsUpToABatchAndCutsRangesAtBatchEnd
   EXPECT_THAT(Fetch("b", 1), ElementsAre(Acquired(50, 59)));
 }
 
+TEST_F(DeliveryWindowTest, TheHighestDeliveryCountDoesNotOverflow) {
+  constexpr int16_t kHighest = std::numeric_limits<int16_t>::max();
+  MakeLog(1, 1);
+  window_ = DeliveryWindow({.start = Offset(0), .ranges = {Stored(0, 0, kAvailable, kHighest)}});
+  EXPECT_THAT(Fetch("a", 1), ElementsAre(Acquired(0, 0, kHighest)));
+  ASSERT_THAT(Ack("a", 0, 0, {kRelease}), IsOk());
+  EXPECT_THAT(Fetch("a", 1), IsEmpty());
+}
+
 TEST_F(DeliveryWindowTest, RecordLimitIsExact) {
   MakeLog(10, 10);
   EXPECT_THAT(Fetch("a", 13, AcquireMode::kRecordLimit), ElementsAre(Acquired(0, 12)));
