@@ -130,8 +130,17 @@ absl::StatusOr<Moving> ReadMoving(client::Client& client, const client::Target& 
   kafka::ListPartitionReassignmentsRequest request;
   request.timeout_ms = kTimeoutMs;
   request.topics.reset();
-  ASSIGN_OR_RETURN(const auto response,
-                   client.Send<kafka::ListPartitionReassignmentsResponse>(target, request));
+  using Response = kafka::ListPartitionReassignmentsResponse;
+  // A retry for Target::Any() would go to the same broker.
+  const auto needs_controller = [&target](const Response& response) {
+    return target == client::Target::Any() &&
+           response.error_code == kafka::ErrorCode::kNotController;
+  };
+  const auto check = [&](const Response& response) {
+    return needs_controller(response) ? absl::OkStatus() : client::ErrorOf(response);
+  };
+  ASSIGN_OR_RETURN(const Response response, client.Send<Response>(target, request, check));
+  if (needs_controller(response)) return ReadMoving(client, client::Target::Controller());
   Moving moving;
   for (const auto& topic : response.topics) {
     for (const auto& partition : topic.partitions) {

@@ -70,7 +70,8 @@ struct MoveInProgress {
 };
 using Moving = std::map<client::TopicPartition, MoveInProgress>;
 
-// Apache Kafka responds only on its controller, and Garam on every broker.
+// Every broker of Garam responds, also without a controller. Apache Kafka with ZooKeeper responds
+// only on its controller, which is therefore asked if another broker rejects Target::Any().
 absl::StatusOr<Moving> ReadMoving(client::Client& client,
                                   const client::Target& target = client::Target::Controller());
 

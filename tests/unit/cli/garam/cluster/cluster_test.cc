@@ -404,6 +404,23 @@ TEST_F(GaramClusterTest, AReplicaThatIsBeingAddedFailsHealthButIsNotMissing) {
   EXPECT_THAT(out_.str(), HasSubstr(R"("replicas":3,"leaderless":0,"under_replicated":0)"));
 }
 
+TEST_F(GaramClusterTest, TheControllerListsTheMovesIfOtherBrokersRefuse) {
+  AddTopic("orders", {1});
+  network_.topics[0].partitions[0].isr_nodes = {1, 2, 3};
+  network_.topics[0].partitions[0].replica_nodes = moved_.emplace_back(std::vector{1, 2, 3, 4});
+  operations_ = -1;
+  network_.handler = [this](const Request& request) {
+    if (request.api != ApiKey::kListPartitionReassignments || request.to.host == "b3") {
+      return Respond(request);
+    }
+    kafka::ListPartitionReassignmentsResponse response;
+    response.error_code = kafka::ErrorCode::kNotController;
+    return FakeNetwork::Reply(request, response);
+  };
+  EXPECT_EQ(Run("topic list --json"), 0) << err_.str();
+  EXPECT_THAT(out_.str(), HasSubstr(R"("replicas":3,"leaderless":0,"under_replicated":0)"));
+}
+
 TEST_F(GaramClusterTest, HealthFailsWhileAnInternalTopicGainsReplicas) {
   moving_topic_ = "__consumer_offsets";
   AddTopic(moving_topic_, {2});
