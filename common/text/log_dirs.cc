@@ -21,6 +21,13 @@ std::vector<std::string> DistinctLogDirs(std::string_view value) {
   return directories;
 }
 
+absl::Status MissingIdentityError(const std::string& directory) {
+  return MakeError(Errc::kInvalidConfig,
+                   absl::StrCat("log.dirs: ", directory,
+                                " has the metadata of a cluster, but no node.identity: restore "
+                                "that file, or start with a new data directory"));
+}
+
 absl::StatusOr<std::string> ChooseLogDir(
     const std::vector<std::string>& directories,
     absl::FunctionRef<absl::StatusOr<LogDirContent>(const std::string&)> inspect) {

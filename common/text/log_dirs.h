@@ -24,6 +24,13 @@ enum class LogDirContent {
   kOwnData,
 };
 
+// A data directory has the metadata of a cluster if this subdirectory has this file.
+inline constexpr char kMetadataLogDirectory[] = "__cluster_metadata-0.0";
+inline constexpr char kMetadataLogFile[] = "partition.properties";
+
+// The error for a directory that has that file, but no node.identity.
+absl::Status MissingIdentityError(const std::string& directory);
+
 // Returns the first directory with the most preferred content. Fails if several have the node's
 // data, or if an unreadable one may. `directories` must not be empty.
 absl::StatusOr<std::string> ChooseLogDir(

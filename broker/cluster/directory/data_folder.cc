@@ -25,7 +25,7 @@ bool HasEntry(storage::FileSystem& files, const std::string& directory, std::str
 }
 
 bool HasMetadataLog(storage::FileSystem& files, const std::string& directory) {
-  return HasEntry(files, directory + "/__cluster_metadata-0.0", "partition.properties");
+  return HasEntry(files, directory + "/" + kMetadataLogDirectory, kMetadataLogFile);
 }
 
 absl::StatusOr<StoredIdentity> ReadIdentity(storage::FileSystem& files,
@@ -129,12 +129,7 @@ absl::Status DataFolder::LoadIdentity(NodeId node, Random& random) {
 
 absl::Status DataFolder::MakeIdentity(NodeId node, Random& random) {
   // As a blank node, it would continue this log with the entries of any cluster.
-  if (HasMetadataLog(files_, path_)) {
-    return MakeError(
-        Errc::kInvalidConfig,
-        absl::StrCat("log.dirs: ", path_, " has the metadata of a cluster, but no ",
-                     kNodeIdentityFile, ": restore that file, or start with a new data directory"));
-  }
+  if (HasMetadataLog(files_, path_)) return MissingIdentityError(path_);
   absl::StatusOr<StoredIdentity> next = ReadIdentity(files_, path_, kNextIdentityFile);
   if (!absl::IsNotFound(next.status())) {
     ASSIGN_OR_RETURN(identity_, std::move(next));

@@ -137,7 +137,14 @@ std::string NodeIdIn(const Values& config) {
   return client::TextProperty(config, "node.id", client::TextProperty(config, "broker.id", "1"));
 }
 
+bool HasDataWithoutIdentity(const fs::path& directory) {
+  std::error_code unreadable;  // garamd reports it.
+  return fs::exists(directory / kMetadataLogDirectory / kMetadataLogFile, unreadable) &&
+         !fs::exists(directory / kIdentity, unreadable);
+}
+
 absl::StatusOr<LogDirContent> InspectLogDir(const std::string& directory, const std::string& node) {
+  if (HasDataWithoutIdentity(directory)) return LogDirContent::kOtherData;
   std::error_code unreadable;  // garamd reports it.
   if (fs::exists(directory + "/" + kIdentity, unreadable)) {
     ASSIGN_OR_RETURN(const Values identity, Read(directory + "/" + kIdentity));
@@ -186,6 +193,7 @@ absl::StatusOr<int> Info(const std::string& directory, std::ostream& out) {
     return 1;
   }
   out << fmt::format("Found log directory:\n  {}\n\n", directory);
+  if (HasDataWithoutIdentity(directory)) return MissingIdentityError(directory);
   ASSIGN_OR_RETURN(const DirectoryMetadata found, ReadDirectoryMetadata(directory));
   if (found.file.empty()) {
     out << fmt::format("Found problem:\n  {} is not formatted.\n\n", directory);
@@ -281,6 +289,7 @@ absl::StatusOr<int> Format(const Options& options, const Values& config,
     ASSIGN_OR_RETURN(users.emplace_back(), sasl::ParseAddScram(argument));
   }
   if (found.file.empty()) {
+    if (HasDataWithoutIdentity(directory)) return MissingIdentityError(directory);
     // The users come first, because meta.properties marks the directory as formatted.
     RETURN_IF_ERROR(WriteScramUsers(directory, users));
     RETURN_IF_ERROR(Write(directory, cluster, config, initial_controllers));

@@ -86,6 +86,17 @@ TEST_F(StorageTest, AnIdentityFileWithAClusterIdCountsAsFormatted) {
   EXPECT_EQ(Format("the-id", {"-s"}), 1);
 }
 
+TEST_F(StorageTest, RefusesDataWithoutAnIdentityAsTheBrokerDoes) {
+  std::filesystem::create_directories(data_ + "/__cluster_metadata-0.0");
+  std::ofstream(data_ + "/__cluster_metadata-0.0/partition.properties") << "version=1\n";
+  std::ofstream(config_) << "node.id=4\nlog.dirs=" << directory_ << "/new," << data_ << "\n";
+  const std::string reason = data_ + " has the metadata of a cluster, but no node.identity";
+  EXPECT_EQ(Format("the-id", {"--standalone"}), 1);
+  EXPECT_THAT(err_.str(), HasSubstr(reason));
+  EXPECT_EQ(Run({"info", "-c", config_}), 1);
+  EXPECT_THAT(err_.str(), HasSubstr(reason));
+}
+
 TEST_F(StorageTest, RequiresExactlyOneQuorumSetting) {
   EXPECT_EQ(Format("the-id"), 1);
   EXPECT_THAT(err_.str(), HasSubstr("you must specify one of the following: --standalone"));
