@@ -78,7 +78,8 @@ class Run:
         self.cluster = NemesisCluster(self.folder, self.means, self.options.minutes)
         try:
             self._with_cluster()
-        except (NoRecovery, AssertionError, wire.MalformedResponse, subprocess.TimeoutExpired, OSError) as error:
+        except (NoRecovery, AssertionError, wire.ConnectionLost, wire.MalformedResponse, subprocess.TimeoutExpired,
+                OSError) as error:
             self.problems.append(f"no recovery: {type(error).__name__}: {error}")
             self.tell(self.problems[-1])
         finally:
