@@ -369,6 +369,16 @@ std::string Cluster::Problem() const {
     problems.push_back(absl::StrCat("controller ", node.value(), " is down"));
   }
   for (std::string& problem : degradation_.Problems()) problems.push_back(std::move(problem));
+  // The partitions are not named, because the caller may have no right to describe their topics.
+  const auto exists = [&current](RaftGroupId group) {
+    return current->FindGroup(group) != nullptr;
+  };
+  for (const NodeId node : live) {
+    const auto failed = std::ranges::count_if(leaders_.FailedOf(node), exists);
+    if (failed == 0) continue;
+    problems.push_back(absl::StrCat("broker ", node.value(), " cannot open or write ", failed,
+                                    " of its replicas: read its log"));
+  }
   if (const size_t count = CountRestorable(*current, available_nodes()); count > 0) {
     problems.push_back(
         absl::StrCat("partitions whose lost replicas are about to be restored: ", count));

@@ -374,6 +374,19 @@ TEST_F(DiskTest, AReplicaThatFindsTheDiskFullIsOpenedOnceItHasSpace) {
   EXPECT_TRUE(in_sync(3));
 }
 
+TEST_F(DiskTest, EveryBrokerReportsAReplicaThatCannotBeOpened) {
+  Fill(3);
+  cluster().files(NodeId(2)).SetFaults(
+      [](Call, const std::string& path) { return absl::StrContains(path, "/late-0.") ? EIO : 0; });
+  ASSERT_TRUE(cluster().CreateTopic("late"));
+  for (const NodeId node : {NodeId(1), NodeId(2), NodeId(3)}) {
+    EXPECT_TRUE(cluster().RunUntil([&] {
+      return absl::StrContains(cluster().core(node).cluster_problem(),
+                               "broker 2 cannot open or write 1 of its replicas");
+    }));
+  }
+}
+
 TEST_F(DiskTest, AReplicaThatWasNeverOpenedForAFullDiskGoesWithItsTopic) {
   Fill(3);
   const NodeId full = Follower();
