@@ -298,10 +298,10 @@ class Core {
 
   // The state of the current role; these abort in another one. BecomeFollower, StartElection and
   // BecomeLeader destroy it, also by way of StepDown, MoveCommit, MaybeCommit and CountVotes.
-  Leader& leading() { return GetRole<Leader>(role_); }
-  const Leader& leading() const { return GetRole<Leader>(role_); }
-  Candidate& candidacy() { return GetRole<Candidate>(role_); }
-  const Candidate& candidacy() const { return GetRole<Candidate>(role_); }
+  Leader& leading() { return GetRole<Leader>(role_, group()); }
+  const Leader& leading() const { return GetRole<Leader>(role_, group()); }
+  Candidate& candidacy() { return GetRole<Candidate>(role_, group()); }
+  const Candidate& candidacy() const { return GetRole<Candidate>(role_, group()); }
   bool is_campaigning() const { return std::holds_alternative<Candidate>(role_); }
   // Null unless this replica leads and `node` is another member.
   Progress* FindPeer(NodeId node);

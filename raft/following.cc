@@ -26,7 +26,7 @@ void Core::StepAppend(NodeId from, Append message, MonoTime now) {
   if (message.term > term() || role() != Role::kFollower) {
     BecomeFollower(message.term, from, now);
   } else {
-    GetRole<Follower>(role_).leader = from;
+    GetRole<Follower>(role_, group()).leader = from;
     HeardLeader(now);
   }
   if (message.session < this_term_.session) return;  // Sent before the leader started over with us.

@@ -90,16 +90,16 @@ struct Leader {
 
 using RoleState = std::variant<Follower, Candidate, Leader>;
 
-// Like std::get, but aborts if `role` is another one.
+// Like std::get, but aborts with the ID of `group` if `role` is another one.
 template <class State>
-State& GetRole(RoleState& role) {
-  GARAM_CHECK(std::holds_alternative<State>(role));
+State& GetRole(RoleState& role, RaftGroupId group) {
+  GARAM_CHECK(std::holds_alternative<State>(role), "Raft group {}", group.value());
   return *std::get_if<State>(&role);
 }
 
 template <class State>
-const State& GetRole(const RoleState& role) {
-  GARAM_CHECK(std::holds_alternative<State>(role));
+const State& GetRole(const RoleState& role, RaftGroupId group) {
+  GARAM_CHECK(std::holds_alternative<State>(role), "Raft group {}", group.value());
   return *std::get_if<State>(&role);
 }
 

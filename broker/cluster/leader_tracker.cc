@@ -29,7 +29,7 @@ std::string WhyElected(const LeaderHistory::Changes& changes, NodeId self) {
   if (changes.elected == "start") return "this broker is the leader";
   const std::string became = "this broker became the leader, because ";
   if (changes.elected == "unclean") {
-    return became + "an unclean election was allowed; records may be lost";
+    return became + "a recovery or an unclean election chose it; records may be lost";
   }
   if (changes.previous_leader == self) return became + "it has a majority again";
   return absl::StrCat(became, "broker ", changes.previous_leader.value(),

@@ -6,7 +6,7 @@ import confluent_kafka
 import pytest
 
 from support import garam_tools, kcat, share_wire as share
-from support.cluster import eventually
+from support.cluster import await_line, eventually
 from support.layouts import with_controllers
 from support.majority_loss import (SETTINGS, VALUES, WAIT, address, await_replicated, dump, fill, garam, lose_majority,
                                    recover, values_of)
@@ -193,6 +193,7 @@ def test_an_unclean_election_of_one_of_three_replicas(make_cluster, way):
                                    "--topic", "unclean", "--partition", 0)
         assert elected.code == 0, elected
     kcat.produce(address(cluster), "unclean", b"after\n")
+    await_line(cluster[1], "became the leader, because a recovery or an unclean election chose it")
     for node in (2, 3):
         cluster[node].start()
     cluster.wait_whole("unclean", nodes=[1, 2, 3], seconds=60)
