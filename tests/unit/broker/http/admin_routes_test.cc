@@ -179,6 +179,18 @@ TEST_F(AdminRoutesTest, ADrainThatTheControllerDoesNotTakeSaysSo) {
       "3 of 3 partitions could not be reassigned: nobody is the controller; repeat the request\n");
 }
 
+TEST_F(AdminRoutesTest, ADrainDuringARestorationOfReplicasIsToBeRepeated) {
+  JoinCluster();
+  Register(BrokerOf(4));
+  const PartitionImage partition = image_->FindTopic("t")->partitions[0];
+  Apply(Redirect(partition, {partition.replicas[0]}, /*replicas_wanted=*/3));
+  broker_.image_ = image_;
+  broker_.live_ = live_;
+  const HttpAnswer answer = Post("/admin/brokers/4/drain");
+  EXPECT_EQ(answer.status, 503u);
+  EXPECT_THAT(answer.body, HasSubstr("broker 4 cannot be drained yet"));
+}
+
 TEST_F(AdminRoutesTest, OtherWordsAboutBrokersAreRefused) {
   JoinCluster();
   EXPECT_EQ(Post("/admin/brokers/9/drain").status, 404u);
