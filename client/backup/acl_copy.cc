@@ -15,16 +15,25 @@
 namespace garam::backup {
 namespace {
 
+// Whether the source has no authorizer, or lacks the API.
+bool HasNoSecurityItems(const absl::Status& status) {
+  const kafka::ErrorCode code = client::CodeOf(status);
+  return code == kafka::ErrorCode::kSecurityDisabled ||
+         code == kafka::ErrorCode::kUnsupportedVersion;
+}
+
+bool IsDeniedOnCluster(const absl::Status& status) {
+  return client::CodeOf(status) == kafka::ErrorCode::kClusterAuthorizationFailed;
+}
+
 template <class Items>
 std::optional<Items> ItemsOrWarning(absl::StatusOr<Items> items, std::string_view subject,
                                     Meter& meter) {
   if (items.ok()) return *std::move(items);
-  const kafka::ErrorCode code = client::CodeOf(items.status());
-  if (code == kafka::ErrorCode::kClusterAuthorizationFailed) {
+  if (IsDeniedOnCluster(items.status())) {
     meter.Warn(fmt::format("skipping the source's {}: reading them needs Describe on the cluster",
                            subject));
-  } else if (code != kafka::ErrorCode::kSecurityDisabled &&
-             code != kafka::ErrorCode::kUnsupportedVersion) {
+  } else if (!HasNoSecurityItems(items.status())) {
     meter.Warn(fmt::format("skipping the source's {}: {}", subject,
                            std::string(items.status().message())));
   }
@@ -67,10 +76,7 @@ absl::StatusOr<std::optional<std::vector<Acl>>> ReadCurrentSourceAcls(client::Cl
                                                                       Meter& meter) {
   const absl::Status confirmed = client::AwaitCurrentMetadata(source);
   absl::StatusOr<std::vector<Acl>> acls = confirmed.ok() ? client::DescribeAcls(source) : confirmed;
-  const kafka::ErrorCode code = client::CodeOf(acls.status());
-  if (acls.ok() || code == kafka::ErrorCode::kClusterAuthorizationFailed ||
-      code == kafka::ErrorCode::kSecurityDisabled ||
-      code == kafka::ErrorCode::kUnsupportedVersion) {
+  if (acls.ok() || IsDeniedOnCluster(acls.status()) || HasNoSecurityItems(acls.status())) {
     return ItemsOrWarning(std::move(acls), "ACLs", meter);
   }
   return client::ErrorWithHint(

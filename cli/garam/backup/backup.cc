@@ -272,7 +272,7 @@ absl::StatusOr<SecurityReport> MigrateSecurity(Session& session, client::Client&
   const std::vector<Acl> planned = backup::PlanAcls(acls.value_or(std::vector<Acl>()), scope);
   ASSIGN_OR_RETURN(SecurityReport report,
                    CopySecurity(session, planned, SourceUsers(source, meter), meter));
-  if (!acls && report.json.contains("acls")) {
+  if (!acls && WantsAcls(session.options())) {
     meter.Warn(
         "the source has given no ACLs, because it has no authorizer, or has denied or "
         "failed the request");

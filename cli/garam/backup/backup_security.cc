@@ -41,6 +41,8 @@ std::vector<std::string> WarnOfMissingPasswords(client::Client& destination,
   return names;
 }
 
+bool WantsAcls(const Options& options) { return options.Has("acls") || options.Has("only-acls"); }
+
 absl::StatusOr<SecurityReport> CopySecurity(Session& session, const std::vector<Acl>& acls,
                                             const std::vector<client::User>& users,
                                             backup::Meter& meter) {
@@ -52,7 +54,7 @@ absl::StatusOr<SecurityReport> CopySecurity(Session& session, const std::vector<
     for (const std::string& name : names) listed.emplace_back(name);
     report.json["users_without_password"] = std::move(listed);
   }
-  if (session.options().Has("acls") || session.options().Has("only-acls")) {
+  if (WantsAcls(session.options())) {
     const size_t added = backup::AddAcls(*destination, acls, meter);
     report.text = fmt::format(" Added {}.", Counted(added, "ACL"));
     report.json["acls"] = added;

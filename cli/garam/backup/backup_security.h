@@ -32,7 +32,10 @@ std::vector<std::string> WarnOfMissingPasswords(client::Client& destination,
                                                 const std::vector<client::User>& users,
                                                 backup::Meter& meter);
 
-// The same, and adds `acls` if --acls or --only-acls is given.
+// Whether --acls or --only-acls is given.
+bool WantsAcls(const Options& options);
+
+// Calls WarnOfMissingPasswords, and adds `acls` if the command WantsAcls.
 absl::StatusOr<SecurityReport> CopySecurity(Session& session, const std::vector<Acl>& acls,
                                             const std::vector<client::User>& users,
                                             backup::Meter& meter);

@@ -142,6 +142,13 @@ def test_each_side_of_a_migration_has_its_own_properties(start, source):
     assert acls_of(destination) == SOURCE_ACLS
 
 
+def test_migrating_only_acls_fails_if_the_source_has_no_authorizer(make_cluster):
+    origin, destination = make_cluster(1, copies.SETTINGS).start(), make_cluster(1, copies.SETTINGS).start()
+    origin.create_topic("orders", 1, 1)
+    output = garam(destination, "migrate", "--from", origin.bootstrap(), "--only-acls", code=1)
+    assert "the source has given no ACLs" in output
+
+
 def test_the_source_does_not_get_the_login_of_the_destination(start):
     origin, destination = start("SASL_PLAINTEXT"), start("SASL_PLAINTEXT")
     # The destination's password would be valid in this source.
