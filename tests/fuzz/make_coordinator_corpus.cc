@@ -79,8 +79,8 @@ class Cluster {
                          /*validate_only=*/false, random);
     for (const auto& topic : plan.topics) Take(topic->command);
     Take(PlanWitnesses(*image_, live_, /*dead=*/{}));
-    Take(
-        *PlanMove(*image_, {.topic = "b.c", .partition = 0, .replicas = {{NodeId(3), NodeId(4)}}}));
+    Take(*PlanMove(*image_, {.topic = "b.c", .partition = 0, .replicas = {{NodeId(3), NodeId(4)}}},
+                   live_));
     moving_ = image_->EncodeSnapshot();
     const PartitionImage& moved = image_->FindTopic("b.c")->partitions[0];
     Take(PlanMembersReached(*image_, moved.group, moved.wish));

@@ -398,10 +398,11 @@ void MetadataGroup::RaiseLevel() {
 }
 
 void MetadataGroup::RaiseInternalTopics() {
-  const std::vector<MoveSpec> moves = PlanRaise(
-      *planned_, options_.live(), options_.defaults.internal_replication_factor, shard_.random());
+  const std::set<NodeId> live = options_.live();
+  const std::vector<MoveSpec> moves =
+      PlanRaise(*planned_, live, options_.defaults.internal_replication_factor, shard_.random());
   for (const MoveSpec& move : moves) {
-    absl::StatusOr<std::string> command = PlanMove(*planned_, move);
+    absl::StatusOr<std::string> command = PlanMove(*planned_, move, live);
     if (!command.ok() || !Propose(*std::move(command)).ok()) return;
   }
   if (!moves.empty()) LogInfo("adding replicas to {} partitions of internal topics", moves.size());

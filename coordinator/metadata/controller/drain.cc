@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "common/status.h"
 #include "coordinator/metadata/controller/placement.h"
+#include "coordinator/metadata/controller/recovery_watch.h"
 
 namespace garam {
 namespace {
@@ -18,17 +19,6 @@ size_t OthersAlive(const MetadataImage& image, const std::set<NodeId>& live, Nod
   return static_cast<size_t>(std::count_if(
       image.brokers().begin(), image.brokers().end(),
       [&](const auto& broker) { return broker.first != node && live.contains(broker.first); }));
-}
-
-// Whether the restoration of a replication factor could still add a replica on the running `node`.
-bool MayGetRestoredReplica(const MetadataImage& image, NodeId node) {
-  bool found = false;
-  image.short_of_replicas().ForEach([&](RaftGroupId group, std::monostate) {
-    const PartitionImage& partition = image.FindGroup(group)->image();
-    const std::vector<ReplicaImage>& replicas = partition.destination();
-    found = found || (partition.replicas_wanted > replicas.size() && !Has(replicas, node));
-  });
-  return found;
 }
 
 }  // namespace

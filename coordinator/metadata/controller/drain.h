@@ -23,7 +23,8 @@ namespace garam {
 // asking again goes on where an earlier answer was lost.
 // kBrokerIdNotRegistered: no such broker, and no replica of it; kInvalidReplicationFactor: a
 // partition has as many replicas as there are brokers to take them, or the restoration of a
-// replication factor could add a replica on `node`; that status is kUnavailable, because it passes.
+// replication factor could add a replica on `node`; the latter has the code kUnavailable, because
+// the restoration will end.
 absl::StatusOr<std::vector<MoveSpec>> PlanDrain(const MetadataImage& image,
                                                 const std::set<NodeId>& live, NodeId node,
                                                 Random& random);

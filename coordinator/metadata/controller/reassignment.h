@@ -36,7 +36,7 @@ absl::Status CheckFactorKept(const MetadataImage& image, const MoveSpec& spec);
 // While a replication factor is being restored, a move to another factor ends the restoration, and
 // any other move fails if it takes a replica off one of the `live` brokers.
 absl::StatusOr<std::string> PlanMove(const MetadataImage& image, const MoveSpec& spec,
-                                     const std::set<NodeId>& live = {});
+                                     const std::set<NodeId>& live);
 
 // The leader of `group` says that what `wish` wanted is so. The command that ends the move; empty
 // when another one has been made since, or none is under way.

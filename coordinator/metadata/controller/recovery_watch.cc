@@ -80,6 +80,17 @@ size_t CountRestorable(const MetadataImage& image, const std::set<NodeId>& avail
   return count;
 }
 
+bool MayGetRestoredReplica(const MetadataImage& image, NodeId node) {
+  bool found = false;
+  image.short_of_replicas().ForEach([&](RaftGroupId group, std::monostate) {
+    const PartitionImage& partition = PlaceOfShortPartition(image, group).image();
+    const std::vector<ReplicaImage>& replicas = partition.destination();
+    found = found || (partition.replicas_wanted > replicas.size() &&
+                      std::ranges::count(replicas, node, &ReplicaImage::node) == 0);
+  });
+  return found;
+}
+
 void RecoveryWatch::Add(const GroupPlace& place, absl::StatusOr<std::string> command, Plan& plan) {
   const RaftGroupId group = place.image().group;
   if (command.ok()) {

@@ -21,6 +21,8 @@ namespace garam {
 
 // The partitions to which RecoveryWatch::RestoreReplicas is about to add replicas.
 size_t CountRestorable(const MetadataImage& image, const std::set<NodeId>& available);
+// Whether RecoveryWatch::RestoreReplicas could still add a replica on the running `node`.
+bool MayGetRestoredReplica(const MetadataImage& image, NodeId node);
 
 class RecoveryWatch {
  public:

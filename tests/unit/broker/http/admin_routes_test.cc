@@ -152,7 +152,7 @@ TEST_F(AdminRoutesTest, ADrainMovesWhatTheBrokerHasAndItsProgressShows) {
   ASSERT_EQ(broker_.moved_.size(), 3u);
   for (const MoveSpec& move : broker_.moved_) {
     EXPECT_THAT(*move.replicas, testing::UnorderedElementsAre(NodeId(1), NodeId(3), NodeId(4)));
-    Apply(PlanMove(*image_, move));
+    Apply(PlanMove(*image_, move, live_));
   }
   broker_.image_ = image_;
   EXPECT_THAT(Get("/admin/brokers/2").body, HasSubstr("\"partitions\":3,\"leaving\":3,"));

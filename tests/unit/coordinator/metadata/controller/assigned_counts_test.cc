@@ -39,7 +39,7 @@ class AssignedCountsTest : public ClusterFixture {
       for (int32_t i = Between(1, 4), first = Between(0, kNodes); i > 0; --i) {
         replicas.emplace_back(1 + (first + i) % kNodes);
       }
-      const absl::StatusOr<std::string> command = PlanMove(*image_, {name, 0, replicas});
+      const absl::StatusOr<std::string> command = PlanMove(*image_, {name, 0, replicas}, live_);
       if (command.ok() && !command->empty()) Apply(command);
     }
   }

@@ -26,7 +26,7 @@ class DrainTest : public ClusterFixture {
   void DrainNow(int node) {
     const auto moves = Drain(node);
     ASSERT_TRUE(moves.ok()) << moves.status();
-    for (const MoveSpec& move : *moves) Apply(PlanMove(*image_, move));
+    for (const MoveSpec& move : *moves) Apply(PlanMove(*image_, move, live_));
   }
   std::map<int, int> Count(bool leaders_only) const {
     std::map<int, int> count;
@@ -136,7 +136,7 @@ TEST_F(DrainTest, AskingAgainAsksForNothingNew) {
 TEST_F(DrainTest, APartitionOnItsWayToTheBrokerGoesElsewhere) {
   StartCluster(5);
   CreateOn("t", {On({1, 2, 3})});
-  Apply(PlanMove(*image_, {.topic = "t", .replicas = On({4, 2, 3})}));
+  Apply(PlanMove(*image_, {.topic = "t", .replicas = On({4, 2, 3})}, live_));
   DrainNow(4);
   Arrive();
   EXPECT_EQ(LoadOf(*image_, NodeId(4)), BrokerLoad{});

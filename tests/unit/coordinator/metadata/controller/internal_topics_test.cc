@@ -29,7 +29,7 @@ class InternalTopicsTest : public ClusterFixture {
   // Plans, has the controller take every move, and the partitions arrive; how many there were.
   size_t RaiseNow(int32_t wanted = 3) {
     const std::vector<MoveSpec> moves = Raise(wanted);
-    for (const MoveSpec& move : moves) Apply(PlanMove(*image_, move));
+    for (const MoveSpec& move : moves) Apply(PlanMove(*image_, move, live_));
     Arrive();
     return moves.size();
   }
@@ -81,7 +81,7 @@ TEST_F(InternalTopicsTest, MoveAFewAtATime) {
   Register(BrokerOf(3));
   const std::vector<MoveSpec> moves = Raise();
   EXPECT_THAT(moves, SizeIs(kRaisedAtOnceMax));
-  for (const MoveSpec& move : moves) Apply(PlanMove(*image_, move));
+  for (const MoveSpec& move : moves) Apply(PlanMove(*image_, move, live_));
   EXPECT_THAT(Raise(), IsEmpty()) << "these are under way";
   Arrive();
   EXPECT_EQ(RaiseNow(), kRaisedAtOnceMax);
@@ -95,7 +95,7 @@ TEST_F(InternalTopicsTest, AreSpreadTheSameWhileSomeAreStillUnderWay) {
   Register(BrokerOf(3));
   std::vector<MoveSpec> moves = Raise();
   while (!moves.empty()) {
-    for (const MoveSpec& move : moves) Apply(PlanMove(*image_, move));
+    for (const MoveSpec& move : moves) Apply(PlanMove(*image_, move, live_));
     Arrive(7);
     moves = Raise();
     if (moves.empty()) Arrive();

@@ -27,7 +27,7 @@ class ReassignmentTest : public ClusterFixture {
   }
   static MoveSpec Undo() { return {.topic = "t", .partition = 0, .replicas = std::nullopt}; }
 
-  void Move(const MoveSpec& spec) { Apply(PlanMove(*image_, spec)); }
+  void Move(const MoveSpec& spec) { Apply(PlanMove(*image_, spec, live_)); }
   const PartitionImage& partition() const { return image_->FindTopic("t")->partitions[0]; }
   static std::vector<int> Nodes(const std::vector<ReplicaImage>& replicas) {
     std::vector<int> nodes;
@@ -66,9 +66,9 @@ TEST_F(ReassignmentTest, AMoveThatKeepsTheFactorIsComparedWithTheMoveInProgress)
   Move(To({1, 2, 3, 4}));
   MoveSpec outdated = To({1, 2, 5});
   outdated.keeps_factor = true;
-  EXPECT_EQ(ErrcOf(PlanMove(*image_, outdated).status()), Errc::kInvalidReplicationFactor);
+  EXPECT_EQ(ErrcOf(PlanMove(*image_, outdated, live_).status()), Errc::kInvalidReplicationFactor);
   outdated.replicas->push_back(NodeId(4));
-  EXPECT_TRUE(PlanMove(*image_, outdated).ok());
+  EXPECT_TRUE(PlanMove(*image_, outdated, live_).ok());
 }
 
 TEST_F(ReassignmentTest, WhoComesBackIsNotWhoLeft) {
@@ -102,9 +102,9 @@ TEST_F(ReassignmentTest, AnotherOrderIsAnotherPreferredLeaderAndMovesNothing) {
 }
 
 TEST_F(ReassignmentTest, WhatIsSoAlreadyNeedsNoCommand) {
-  EXPECT_EQ(*PlanMove(*image_, To({1, 2, 3})), "");
+  EXPECT_EQ(*PlanMove(*image_, To({1, 2, 3}), live_), "");
   Move(To({2, 3, 4}));
-  EXPECT_EQ(*PlanMove(*image_, To({2, 3, 4})), "");
+  EXPECT_EQ(*PlanMove(*image_, To({2, 3, 4}), live_), "");
 }
 
 TEST_F(ReassignmentTest, UndoingAMoveKeepsItsNewcomersUntilTheGroupIsRidOfThem) {
@@ -130,13 +130,16 @@ TEST_F(ReassignmentTest, SnapshotsKeepAMove) {
 }
 
 TEST_F(ReassignmentTest, WhatCannotBeIsRefusedAsKafkaDoes) {
-  EXPECT_THAT(PlanMove(*image_, {"other", 0, std::nullopt}).status(), HasErrc(Errc::kUnknownTopic));
-  EXPECT_THAT(PlanMove(*image_, {"t", 7, std::nullopt}).status(), HasErrc(Errc::kUnknownTopic));
-  EXPECT_THAT(PlanMove(*image_, Undo()).status(), HasErrc(Errc::kNoReassignment));
+  EXPECT_THAT(PlanMove(*image_, {"other", 0, std::nullopt}, live_).status(),
+              HasErrc(Errc::kUnknownTopic));
+  EXPECT_THAT(PlanMove(*image_, {"t", 7, std::nullopt}, live_).status(),
+              HasErrc(Errc::kUnknownTopic));
+  EXPECT_THAT(PlanMove(*image_, Undo(), live_).status(), HasErrc(Errc::kNoReassignment));
   for (const MoveSpec& bad : {To({}), To({1, 1}), To({1, 9})}) {
-    EXPECT_THAT(PlanMove(*image_, bad).status(), HasErrc(Errc::kInvalidReplicaAssignment));
+    EXPECT_THAT(PlanMove(*image_, bad, live_).status(), HasErrc(Errc::kInvalidReplicaAssignment));
   }
-  EXPECT_THAT(std::string(PlanMove(*image_, To({1, 9})).status().message()), HasSubstr("broker 9"));
+  EXPECT_THAT(std::string(PlanMove(*image_, To({1, 9}), live_).status().message()),
+              HasSubstr("broker 9"));
 }
 
 TEST_F(ReassignmentTest, ARepairIsNotAReassignment) {
@@ -144,7 +147,7 @@ TEST_F(ReassignmentTest, ARepairIsNotAReassignment) {
   ASSERT_THAT(Nodes(partition().target), ElementsAre(1, 2, 3));
   EXPECT_FALSE(IsBeingReassigned(partition()));
   EXPECT_TRUE(IsUnderReplicatedWith(2));
-  EXPECT_THAT(PlanMove(*image_, Undo()).status(), HasErrc(Errc::kNoReassignment));
+  EXPECT_THAT(PlanMove(*image_, Undo(), live_).status(), HasErrc(Errc::kNoReassignment));
 }
 
 TEST_F(ReassignmentTest, AnAddedReplicaIsMissingOnlyIfItRestoresTheReplicationFactor) {

@@ -194,7 +194,7 @@ TEST_F(RecoveryWatchTest, AReassignmentToAnotherSizeEndsTheRestoration) {
   Report(group_, 3, 2, 10);
   ASSERT_EQ(RemoveFenced(), 1U);
   Arrive();
-  Apply(PlanMove(*image_, {.topic = "t", .partition = 0, .replicas = Ids({3, 4})}));
+  Apply(PlanMove(*image_, {.topic = "t", .partition = 0, .replicas = Ids({3, 4})}, live_));
   Arrive();
   EXPECT_EQ(partition().replicas_wanted, 0U);
   EXPECT_EQ(RestoreReplicas(), 0U);
@@ -206,7 +206,7 @@ TEST_F(RecoveryWatchTest, AReassignmentThatDropsTheNewReplicasEndsTheRestoration
   ASSERT_EQ(RemoveFenced(), 1U);
   Arrive();
   ASSERT_EQ(RestoreReplicas(), 1U);
-  Apply(PlanMove(*image_, {.topic = "t", .partition = 0, .replicas = Ids({3})}));
+  Apply(PlanMove(*image_, {.topic = "t", .partition = 0, .replicas = Ids({3})}, live_));
   Arrive();
   EXPECT_EQ(RestoreReplicas(), 0U);
 }
@@ -221,7 +221,7 @@ TEST_F(RecoveryWatchTest, AReassignmentOfTheSameSizeContinuesTheRestoration) {
   std::vector<NodeId> reversed = NodesOf(partition().target);
   std::ranges::reverse(reversed);
   ASSERT_EQ(reversed.size(), 2U);
-  Apply(PlanMove(*image_, {.topic = "t", .partition = 0, .replicas = reversed}));
+  Apply(PlanMove(*image_, {.topic = "t", .partition = 0, .replicas = reversed}, live_));
   EXPECT_EQ(partition().replicas_wanted, 3U);
 }
 

@@ -25,7 +25,7 @@ class WitnessesTest : public ClusterFixture {
   void Move(const std::string& topic, const std::vector<int>& nodes) {
     MoveSpec move{.topic = topic, .replicas = std::vector<NodeId>()};
     for (int node : nodes) move.replicas->push_back(NodeId(node));
-    Apply(PlanMove(*image_, move));
+    Apply(PlanMove(*image_, move, live_));
   }
   // Plans witnesses and applies the command. Returns false if there was none.
   bool AssignWitnesses() {

@@ -35,7 +35,8 @@ class PlacementHandlersTest : public HandlerFixture {
     state.replicas = state.isr = {NodeId(1), NodeId(2), NodeId(3)};
   }
   void Move(std::vector<NodeId> replicas) {
-    Apply(PlanMove(*image_, {.topic = "t", .partition = 0, .replicas = std::move(replicas)}));
+    Apply(
+        PlanMove(*image_, {.topic = "t", .partition = 0, .replicas = std::move(replicas)}, live_));
     UseImage();
   }
   static kafka::AlterPartitionReassignmentsRequest ToBrokers(std::vector<int32_t> replicas) {
