@@ -59,7 +59,7 @@ std::string ConfigPage() {
   for (const ConfigOption& option : BrokerOptions()) broker_keys[option.name] = CellsOf(option);
   std::map<std::string_view, std::string> running_keys;
   for (const ConfigOption& option : RunningOptions()) {
-    if (HasEffect(option)) running_keys[option.name] = CellsOf(option);
+    if (option.has_effect) running_keys[option.name] = CellsOf(option);
   }
   std::map<std::string_view, std::string> topic_defaults;
   for (const TopicOption& topic : TopicOptions()) {

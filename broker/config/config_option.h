@@ -39,6 +39,7 @@ struct ConfigOption {
   double min = std::numeric_limits<double>::lowest();  // Numbers only.
   double max = kUnlimited;
   std::string_view accepted{};  // Strings and lists: the possible values, joined by ", ".
+  bool has_effect = true;       // False if the value is only stored and shown.
 };
 
 // kInvalidConfig in Kafka's words when `value` is not of the option's type or range. Numbers may be

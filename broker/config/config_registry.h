@@ -65,8 +65,6 @@ inline constexpr std::string_view kHostNameCheckKey = "ssl.endpoint.identificati
 // Keys of brokers that are of no use at their start, or of none here at all: those that Kafka
 // changes at run time are kept and shown. By name.
 std::span<const ConfigOption> RunningOptions();
-// Whether the broker acts on this one of RunningOptions().
-bool HasEffect(const ConfigOption& option);
 // Of any key that can be changed while brokers run. Null: of none.
 const ConfigOption* FindRunningOption(std::string_view name);
 // Whether such a key is set for one broker only, never for all.

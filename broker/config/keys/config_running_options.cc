@@ -9,7 +9,15 @@ namespace {
 
 using enum ConfigType;
 
-constexpr std::string_view kNoEffect = "No effect in Garam; the value is only stored and shown";
+constexpr ConfigOption OnlyStored(std::string_view name, ConfigType type, const char* fallback,
+                                  double min = ConfigOption().min) {
+  return {.name = name,
+          .type = type,
+          .fallback = fallback,
+          .doc = "No effect in Garam; the value is only stored and shown",
+          .min = min,
+          .has_effect = false};
+}
 
 // Dynamic keys that the broker also reads at startup. BrokerOptions() defines them.
 constexpr std::array kDynamicBrokerKeys = {
@@ -45,64 +53,58 @@ constexpr std::array kDynamicBrokerKeys = {
 };
 
 constexpr std::array kRunningOptions = {
-    ConfigOption{"background.threads", kInt, "10", kNoEffect, 1},
-    ConfigOption{"follower.fetch.last.tiered.offset.enable", kBoolean, "false", kNoEffect},
+    OnlyStored("background.threads", kInt, "10", 1),
+    OnlyStored("follower.fetch.last.tiered.offset.enable", kBoolean, "false"),
     ConfigOption{"follower.replication.throttled.rate", kLong, "9223372036854775807",
                  "The maximum rate, in bytes per second, at which the replicas in "
                  "follower.replication.throttled.replicas receive records while they catch up",
                  0},
-    ConfigOption{"group.coordinator.cached.buffer.max.bytes", kInt, "1048588", kNoEffect, 524288},
+    OnlyStored("group.coordinator.cached.buffer.max.bytes", kInt, "1048588", 524288),
     ConfigOption{
         "leader.replication.throttled.rate", kLong, "9223372036854775807",
         "The maximum rate, in bytes per second, at which the leaders in "
         "leader.replication.throttled.replicas send records to replicas that are catching up",
         0},
-    ConfigOption{"log.cleaner.io.buffer.load.factor", kDouble, "0.9", kNoEffect},
-    ConfigOption{"log.cleaner.io.buffer.size", kInt, "524288", kNoEffect, 0},
-    ConfigOption{"metric.reporters", kList, "org.apache.kafka.common.metrics.JmxReporter",
-                 kNoEffect},
-    ConfigOption{"num.io.threads", kInt, "8", kNoEffect, 1},
-    ConfigOption{"num.network.threads", kInt, "3", kNoEffect, 1},
-    ConfigOption{"num.recovery.threads.per.data.dir", kInt, "2", kNoEffect, 1},
-    ConfigOption{"num.replica.fetchers", kInt, "1", kNoEffect, 1},
-    ConfigOption{"remote.fetch.max.wait.ms", kInt, "500", kNoEffect, 1},
-    ConfigOption{"remote.list.offsets.request.timeout.ms", kLong, "30000", kNoEffect, 1},
-    ConfigOption{"remote.log.index.file.cache.total.size.bytes", kLong, "1073741824", kNoEffect, 1},
-    ConfigOption{"remote.log.manager.copier.thread.pool.size", kInt, "10", kNoEffect, 1},
-    ConfigOption{"remote.log.manager.copy.max.bytes.per.second", kLong, "9223372036854775807",
-                 kNoEffect, 1},
-    ConfigOption{"remote.log.manager.expiration.thread.pool.size", kInt, "10", kNoEffect, 1},
-    ConfigOption{"remote.log.manager.fetch.max.bytes.per.second", kLong, "9223372036854775807",
-                 kNoEffect, 1},
-    ConfigOption{"remote.log.manager.follower.thread.pool.size", kInt, "2", kNoEffect, 1},
-    ConfigOption{"remote.log.reader.threads", kInt, "10", kNoEffect, 1},
-    ConfigOption{"replica.alter.log.dirs.io.max.bytes.per.second", kLong, "9223372036854775807",
-                 kNoEffect, 0},
-    ConfigOption{"sasl.kerberos.kinit.cmd", kString, "/usr/bin/kinit", kNoEffect},
-    ConfigOption{"sasl.kerberos.min.time.before.relogin", kLong, "60000", kNoEffect},
-    ConfigOption{"sasl.kerberos.principal.to.local.rules", kList, "DEFAULT", kNoEffect},
-    ConfigOption{"sasl.kerberos.service.name", kString, nullptr, kNoEffect},
-    ConfigOption{"sasl.kerberos.ticket.renew.jitter", kDouble, "0.05", kNoEffect},
-    ConfigOption{"sasl.kerberos.ticket.renew.window.factor", kDouble, "0.8", kNoEffect},
-    ConfigOption{"sasl.login.refresh.buffer.seconds", kShort, "300", kNoEffect},
-    ConfigOption{"sasl.login.refresh.min.period.seconds", kShort, "60", kNoEffect},
-    ConfigOption{"sasl.login.refresh.window.factor", kDouble, "0.8", kNoEffect},
-    ConfigOption{"sasl.login.refresh.window.jitter", kDouble, "0.05", kNoEffect},
-    ConfigOption{"share.coordinator.cached.buffer.max.bytes", kInt, "1048588", kNoEffect, 524288},
-    ConfigOption{"ssl.engine.factory.class", kClass, nullptr, kNoEffect},
-    ConfigOption{"ssl.keymanager.algorithm", kString, "SunX509", kNoEffect},
-    ConfigOption{"ssl.protocol", kString, "TLSv1.3", kNoEffect},
-    ConfigOption{"ssl.provider", kString, nullptr, kNoEffect},
-    ConfigOption{"ssl.secure.random.implementation", kString, nullptr, kNoEffect},
-    ConfigOption{"ssl.trustmanager.algorithm", kString, "PKIX", kNoEffect},
-    ConfigOption{"transaction.partition.verification.enable", kBoolean, "true", kNoEffect},
+    OnlyStored("log.cleaner.io.buffer.load.factor", kDouble, "0.9"),
+    OnlyStored("log.cleaner.io.buffer.size", kInt, "524288", 0),
+    OnlyStored("metric.reporters", kList, "org.apache.kafka.common.metrics.JmxReporter"),
+    OnlyStored("num.io.threads", kInt, "8", 1),
+    OnlyStored("num.network.threads", kInt, "3", 1),
+    OnlyStored("num.recovery.threads.per.data.dir", kInt, "2", 1),
+    OnlyStored("num.replica.fetchers", kInt, "1", 1),
+    OnlyStored("remote.fetch.max.wait.ms", kInt, "500", 1),
+    OnlyStored("remote.list.offsets.request.timeout.ms", kLong, "30000", 1),
+    OnlyStored("remote.log.index.file.cache.total.size.bytes", kLong, "1073741824", 1),
+    OnlyStored("remote.log.manager.copier.thread.pool.size", kInt, "10", 1),
+    OnlyStored("remote.log.manager.copy.max.bytes.per.second", kLong, "9223372036854775807", 1),
+    OnlyStored("remote.log.manager.expiration.thread.pool.size", kInt, "10", 1),
+    OnlyStored("remote.log.manager.fetch.max.bytes.per.second", kLong, "9223372036854775807", 1),
+    OnlyStored("remote.log.manager.follower.thread.pool.size", kInt, "2", 1),
+    OnlyStored("remote.log.reader.threads", kInt, "10", 1),
+    OnlyStored("replica.alter.log.dirs.io.max.bytes.per.second", kLong, "9223372036854775807", 0),
+    OnlyStored("sasl.kerberos.kinit.cmd", kString, "/usr/bin/kinit"),
+    OnlyStored("sasl.kerberos.min.time.before.relogin", kLong, "60000"),
+    OnlyStored("sasl.kerberos.principal.to.local.rules", kList, "DEFAULT"),
+    OnlyStored("sasl.kerberos.service.name", kString, nullptr),
+    OnlyStored("sasl.kerberos.ticket.renew.jitter", kDouble, "0.05"),
+    OnlyStored("sasl.kerberos.ticket.renew.window.factor", kDouble, "0.8"),
+    OnlyStored("sasl.login.refresh.buffer.seconds", kShort, "300"),
+    OnlyStored("sasl.login.refresh.min.period.seconds", kShort, "60"),
+    OnlyStored("sasl.login.refresh.window.factor", kDouble, "0.8"),
+    OnlyStored("sasl.login.refresh.window.jitter", kDouble, "0.05"),
+    OnlyStored("share.coordinator.cached.buffer.max.bytes", kInt, "1048588", 524288),
+    OnlyStored("ssl.engine.factory.class", kClass, nullptr),
+    OnlyStored("ssl.keymanager.algorithm", kString, "SunX509"),
+    OnlyStored("ssl.protocol", kString, "TLSv1.3"),
+    OnlyStored("ssl.provider", kString, nullptr),
+    OnlyStored("ssl.secure.random.implementation", kString, nullptr),
+    OnlyStored("ssl.trustmanager.algorithm", kString, "PKIX"),
+    OnlyStored("transaction.partition.verification.enable", kBoolean, "true"),
 };
 
 }  // namespace
 
 std::span<const ConfigOption> RunningOptions() { return kRunningOptions; }
-
-bool HasEffect(const ConfigOption& option) { return option.doc != kNoEffect; }
 
 const ConfigOption* FindRunningOption(std::string_view name) {
   if (const TopicOption* topic = FindTopicOptionByBrokerKey(name)) return &topic->option;
