@@ -21,31 +21,30 @@ constexpr int32_t kLeavingMemberEpoch = -1;
 // A client of one broker at a time, among the bootstrap servers and those in the metadata.
 class RotatingClient {
  public:
-  explicit RotatingClient(ShareConsumerState& state) : state_(state) {
-    Use(state.settings.client.bootstrap);
+  explicit RotatingClient(ShareConsumerState& state) {
+    Use(state, state.settings.client.bootstrap);
   }
 
   Client& get() { return *client_; }
 
-  // Changes to the next broker. `state` is state_; the argument lets the compiler check the lock.
-  void Rotate(const ShareConsumerState& state) ABSL_EXCLUSIVE_LOCKS_REQUIRED(state.mutex) {
-    const std::vector<Endpoint>& bootstrap = state_.settings.client.bootstrap;
+  // Changes to the next broker.
+  void Rotate(ShareConsumerState& state) ABSL_EXCLUSIVE_LOCKS_REQUIRED(state.mutex) {
+    const std::vector<Endpoint>& bootstrap = state.settings.client.bootstrap;
     std::set<Endpoint> all(bootstrap.begin(), bootstrap.end());
     for (const auto& [id, endpoint] : state.routes.brokers()) all.insert(endpoint);
     if (all.size() == 1) return;
     std::vector<Endpoint> order;
     std::ranges::rotate_copy(all, all.upper_bound(client_->settings().bootstrap.front()),
                              std::back_inserter(order));
-    Use(std::move(order));
+    Use(state, std::move(order));
   }
 
  private:
-  void Use(std::vector<Endpoint> brokers) {
-    client_ = state_.ClientOf(std::move(brokers),
-                              std::min(state_.settings.client.request_timeout, kControlTimeoutMax));
+  void Use(ShareConsumerState& state, std::vector<Endpoint> brokers) {
+    client_ = state.ClientOf(std::move(brokers),
+                             std::min(state.settings.client.request_timeout, kControlTimeoutMax));
   }
 
-  ShareConsumerState& state_;
   std::unique_ptr<Client> client_;
 };
 
