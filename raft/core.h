@@ -240,14 +240,14 @@ class Core {
   LogIndex KnownCommit(NodeId node) const;
 
  private:
-  // What this replica has been told about nodes. The owner reports changes in any role.
+  // The nodes' states, whose changes the owner reports in any role.
   struct Nodes {
     std::map<NodeId, NodeState> states;      // Only those not kUp.
     std::map<NodeId, Degradation> degraded;  // Only those not kNone.
     std::map<NodeId, MonoTime> started_at;
     std::set<NodeId> cannot_append;
   };
-  // What lasts for one term, in which a follower may lose a pre-vote and follow its leader again.
+  // The state of one term, in which a follower may lose a pre-vote and follow its leader again.
   struct TermState {
     LogIndex verified;  // Up to here this log agrees with the leader's.
     uint32_t session = 0;
@@ -278,9 +278,9 @@ class Core {
   struct Rounds {
     uint64_t asked = 0;
     uint64_t confirmed = 0;
-    uint64_t heard = 0;  // Of the latest append that this replica has received.
+    uint64_t heard = 0;  // The round of the latest append that this replica has received.
   };
-  // What the next Ready carries besides writes, and what earlier ones have reported.
+  // The contents of the next Ready besides writes, and the values that earlier ones have reported.
   struct Output {
     uint64_t last_seq = 0;
     std::vector<Outgoing> messages;

@@ -38,7 +38,7 @@ struct Candidate {
   bool is_repeat = false;    // The second vote of an unclean election.
   std::set<NodeId> votes;
   std::set<NodeId> refusals;
-  std::set<NodeId> doubtful;  // Of a pre-vote: the voters that refused only for being in doubt.
+  std::set<NodeId> doubtful;  // The voters that refused a pre-vote only for being in doubt.
   Witnesses witnesses;
 };
 
@@ -71,13 +71,13 @@ struct Leader {
     MonoTime until;
     bool timeout_now_sent = false;
   };
-  // What the witnesses know of the latest configuration. Each new configuration resets it.
+  // The witnesses' copies of the latest configuration. Each new configuration resets it.
   struct Witnesses {
     std::set<NodeId> told;                  // These have stored its replication set.
     std::optional<MonoTime> tell_again_at;  // No update is sent before then.
   };
 
-  std::map<NodeId, Progress> progress;  // Of every other member.
+  std::map<NodeId, Progress> progress;  // Has every member but the leader.
   LogIndex term_start;  // The index of the no-op; without one, the end of the inherited log.
   bool elected_uncleanly = false;
   UncommittedBytes uncommitted;

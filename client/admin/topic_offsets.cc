@@ -74,7 +74,7 @@ client::OffsetsAt ListAvailableOffsets(client::Client& client, const TopicsByNam
 
 absl::StatusOr<std::vector<client::GroupProgress>> ReadAvailableProgress(
     client::Client& client, const client::GroupDescription& group) {
-  std::optional<absl::StatusOr<TopicsByName>> topics;  // Of the first lookup.
+  std::optional<absl::StatusOr<TopicsByName>> topics;  // Read once, for all lookups.
   const auto look_up = [&](const std::set<client::TopicPartition>& partitions, int64_t time) {
     client::OffsetsAt failed;
     if (partitions.empty()) return failed;

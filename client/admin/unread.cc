@@ -66,7 +66,8 @@ std::map<client::TopicPartition, FirstUnread> ReadFirstUnread(
     for (const client::TopicPartition& each : led) {
       positions[each] = {topics.at(each.topic).topic_id, ranges.at(each).from};
     }
-    // Partitions that fail are left out. A result without outcomes is not retried.
+    // The timestamps only add detail to a lag, so a failed fetch leaves its partitions out instead
+    // of failing or delaying the report. A result without outcomes is not retried.
     client::FetchFromLeader(client, leader, positions, options, take).IgnoreError();
     return client::Client::Outcomes();
   };

@@ -31,7 +31,7 @@ namespace garam {
 
 class ShareGroup;
 
-// What a ShareCoordinator needs from the group coordinator.
+// The group coordinator's interface for a ShareCoordinator.
 class ShareGroupHost {
  public:
   using StatusDone = absl::AnyInvocable<void(absl::Status) &&>;
