@@ -1,6 +1,6 @@
 # Whole clusters in virtual time; ./dev sim runs them.
 garam_library(garam_sim
-  SOURCES options.cc simulation.cc checks/ faults/ groups/ records/ shares/ transactions/ world/
+  SOURCES options.cc profiles.cc simulation.cc checks/ faults/ groups/ records/ shares/ transactions/ world/
   DEPS garam_broker garam_storage_fakes)
 # The simulator spends a tenth of its time in malloc. Sanitizers have their own allocators.
 if(NOT (GARAM_ASAN OR GARAM_TSAN OR GARAM_FUZZ))

@@ -143,5 +143,8 @@ struct Options {
 
 // Names of ways to bend options towards where rare bugs show.
 std::vector<std::string_view> Profiles();
+// The profile "memory", which every eighth seed has too. Entries are evicted before they are
+// committed, and batches wait for room.
+void ShortOfMemory(Options& options);
 
 }  // namespace garam::sim

@@ -10,10 +10,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "broker/cluster/metadata/metadata_snapshot.h"
-#include "broker/partition/lifecycle/partition_members.h"
 #include "raft/witness.h"
-#include "storage/log/hard_state_store.h"
 #include "tests/sim/checks/isr_check.h"
+#include "tests/sim/checks/leader_check.h"
 #include "tests/sim/checks/oracle.h"
 #include "tests/sim/faults/degraded_broker.h"
 #include "tests/sim/faults/majority_loss.h"
@@ -144,80 +143,11 @@ class Simulation {
       if (!world_.failed()) oracle_.Check(node.id(), replica);
       isr_check_.Check(node.id(), replica, node.core().config().replica_lag_time_max);
       if (!world_.failed() && node.running() && replica.leads()) {
-        CheckSuccessor(node, replica.core());
-        if (options_.has_recoveries()) CheckRecoveredTerm(node, replica.core());
+        leader_check_.CheckSuccessor(node, replica.core());
+        if (options_.has_recoveries()) leader_check_.CheckRecoveredTerm(node, replica.core());
       }
     });
     if (node.running()) NoteGroups(node, shard);
-  }
-
-  // The oracle recognizes a recovery by its term, so the members that a recovery has made must not
-  // lead in a term that the earlier members could reach.
-  void CheckRecoveredTerm(const SimNode& leader, const raft::Core& core) {
-    const std::shared_ptr<const MetadataImage> image = leader.core().image();
-    const GroupPlace* const place = image->FindGroup(core.group());
-    if (place == nullptr || !place->image().recovery) return;
-    const PartitionImage& partition = place->image();
-    const ReplicaImage* const here =
-        partition.Find(leader.id(), leader.core().identity().incarnation);
-    if (here == nullptr || MemberIdOf(*here) != core.incarnation()) return;
-    if (HistoryOf(core.term()) > 0 && core.term() >= partition.recovery->term) return;
-    world_.Fail(absl::StrCat("node ", leader.id().value(), ", group ", core.group().value(),
-                             ": leads in term ", core.term().value(),
-                             " after a recovery, which the earlier members can reach"));
-  }
-
-  // Whether `node` knows of a recovery that has ended the leader's history.
-  static bool KnowsLaterRecovery(const SimNode& node, const raft::Core& leader) {
-    const std::shared_ptr<const MetadataImage> image = node.core().image();
-    const GroupPlace* const place = image->FindGroup(leader.group());
-    return place != nullptr && place->image().recovery &&
-           place->image().recovery->term > leader.term();
-  }
-
-  // While both replicas of two are in the ISR, the one that does not lead can take over with the
-  // witness's vote.
-  void CheckSuccessor(const SimNode& leader, const raft::Core& core) {
-    // Restarted nodes open a deleted group again, empty, until they have replayed the deletion.
-    if (oracle_.IsDeleted(core.group()) || oracle_.IsAbandoned(core.group(), core.term())) return;
-    const raft::Configuration& members = core.configuration();
-    if (!members.witness || members.joint() || members.voters.size() != 2 || !core.confirmed()) {
-      return;
-    }
-    const GroupPlace* place = leader.core().image()->FindGroup(core.group());
-    const PartitionState state = place == nullptr
-                                     ? PartitionState()
-                                     : leader.core().StateOf(*place->topic, place->partition);
-    if (state.leader != leader.id() || state.isr.size() != 2) return;
-    // Until the new leader's own word has arrived, the last one's ISR is shown.
-    if (!members.IsVoter(state.isr[0]) || !members.IsVoter(state.isr[1])) return;
-    const SimNode& other = At(state.isr[state.isr[0] == leader.id() ? 1 : 0]);
-    SimNode& witness = At(members.witness->node);
-    if (!other.running() || KnowsLaterRecovery(other, core)) return;
-    other.ForEachReplica([&](const Replica& replica) {
-      if (replica.group() != core.group() || replica.core().in_doubt()) return;
-      if (MayLead(replica.core(), witness, *members.witness) &&
-          replica.core().last_index() >= core.commit_index()) {
-        return;
-      }
-      world_.Fail(absl::StrCat("group ", core.group().value(), ": node ", other.id().value(),
-                               " is in the ISR, but could not be elected"));
-    });
-  }
-
-  static bool MayLead(const raft::Core& core, SimNode& node, const raft::WitnessSeat& seat) {
-    const auto row = storage::HardStateStore(node.kv()).LoadWitness(core.group());
-    if (!row.ok()) return true;
-    raft::WitnessVoteRequest request;
-    request.pre = true;
-    request.term = Term(INT32_MAX);
-    request.to = seat.incarnation;
-    request.last_term = core.terms().TermAt(core.last_index());
-    request.configuration_index = core.configuration_index();
-    request.voters = {core.self()};
-    const auto answer =
-        raft::Witness(seat.incarnation, row->value_or(WitnessState())).Step(core.self(), request);
-    return std::get<raft::WitnessVoteReply>(*answer).granted;
   }
 
   // A group that a process had and has no more is deleted, or has moved away from it.
@@ -620,6 +550,7 @@ class Simulation {
   MajorityLoss majority_loss_{{world_, options_, network_, oracle_, workload_, nemesis_, nodes_}};
   DegradedBroker degraded_broker_{{world_, options_, network_, workload_, nodes_}};
   IsrCheck isr_check_{world_, options_.has_pauses()};
+  LeaderCheck leader_check_{world_, oracle_, nodes_};
   // By node and shard: of which life.
   std::map<std::pair<NodeId, size_t>, std::pair<uint64_t, std::vector<RaftGroupId>>> groups_;
   std::vector<RaftGroupId> open_groups_;                     // Of the shard at hand.
