@@ -71,7 +71,7 @@ struct Leader {
     MonoTime until;
     bool timeout_now_sent = false;
   };
-  // The witnesses' copies of the latest configuration. Each new configuration resets it.
+  // The delivery of the latest configuration to the witnesses. A new configuration resets it.
   struct Witnesses {
     std::set<NodeId> told;                  // These have stored its replication set.
     std::optional<MonoTime> tell_again_at;  // No update is sent before then.
@@ -90,16 +90,23 @@ struct Leader {
 
 using RoleState = std::variant<Follower, Candidate, Leader>;
 
+// A function of its own, so that the message does not keep GetRole from being inlined.
+[[noreturn, gnu::cold, gnu::noinline]] inline void AbortInWrongRole(const RoleState& role,
+                                                                    RaftGroupId group) {
+  internal::CheckFailed(__FILE__, __LINE__, "the expected role",
+                        fmt::format("Raft group {} has role {}", group.value(), role.index()));
+}
+
 // Like std::get, but aborts with the ID of `group` if `role` is another one.
 template <class State>
 State& GetRole(RoleState& role, RaftGroupId group) {
-  GARAM_CHECK(std::holds_alternative<State>(role), "Raft group {}", group.value());
+  if (!std::holds_alternative<State>(role)) AbortInWrongRole(role, group);
   return *std::get_if<State>(&role);
 }
 
 template <class State>
 const State& GetRole(const RoleState& role, RaftGroupId group) {
-  GARAM_CHECK(std::holds_alternative<State>(role), "Raft group {}", group.value());
+  if (!std::holds_alternative<State>(role)) AbortInWrongRole(role, group);
   return *std::get_if<State>(&role);
 }
 
