@@ -2,7 +2,7 @@
 garam_library(garam_cli
   SOURCES shared/flush_on_signal.cc shared/json.cc shared/record_lines.cc shared/record_printer.cc shared/stop_signal.cc
   COLD shared/
-  DEPS garam_admin garam_boost_json garam_client garam_rdkafka garam_topic_regex)
+  DEPS garam_admin garam_boost_json garam_client garam_producer garam_rdkafka garam_topic_regex)
 target_compile_definitions(garam_cli PUBLIC GARAM_VERSION="${PROJECT_VERSION}")
 target_link_libraries(garam_cli PRIVATE PkgConfig::PCRE2)
 

@@ -2,7 +2,7 @@
 
 # The synchronous Kafka client.
 garam_library(garam_client
-  SOURCES core/client.cc core/errors.cc core/fetched_batches.cc core/secure_connection.cc core/tcp_network.cc
+  SOURCES core/client.cc core/errors.cc core/fetched_batches.cc core/secure_connection.cc core/tcp_connection.cc
           requests/fetch.cc
   COLD core/ requests/
   DEPS garam_acl garam_common garam_kafka garam_sasl garam_tls fmt::fmt)
@@ -25,14 +25,20 @@ garam_library(garam_backup
        backup/manifest.cc backup/plan.cc backup/share_groups.cc
   DEPS garam_boost_json garam_browse garam_client absl::flat_hash_map)
 
-# The producer and consumer of the commands, built on librdkafka.
+# The producer of the commands.
+garam_library(garam_producer
+  SOURCES producer/
+  COLD producer/cluster_requests.cc producer/rejections.cc producer/settings.cc
+  DEPS garam_admin garam_client)
+
+# The consumer of the commands and the producer of an experiment, built on librdkafka.
 garam_library(garam_rdkafka
   SOURCES rdkafka/
   COLD rdkafka/security.cc rdkafka/settings.cc rdkafka/warning_text.cc
-  DEPS garam_admin garam_client)
+  DEPS garam_client)
 target_link_libraries(garam_rdkafka PRIVATE PkgConfig::RDKAFKA)
 
-# The clients for work that librdkafka cannot do: share groups, load from one thread, and reporting each request.
+# The clients for special work: share groups, load from one thread, and reporting each request.
 garam_library(garam_special_clients
   SOURCES async/ share/ verifiable/
   COLD async/cluster.cc async/host_addresses.cc verifiable/verifiable_assignors.cc verifiable/verifiable_membership.cc

@@ -14,16 +14,13 @@ absl::StatusOr<std::unique_ptr<LibrdkafkaProducer>> LibrdkafkaProducer::Start(
     int64_t start_ns, int64_t interval_ns) {
   std::unique_ptr<LibrdkafkaProducer> producer(
       new LibrdkafkaProducer(std::move(ledgers), start_ns, interval_ns));
-  client::Properties all = properties;
-  all["linger.ms"] = "0";
-  const auto delivered = [to = producer.get()](const rdkafka::Delivery& delivery) {
+  const auto delivered = [to = producer.get()](int32_t partition, int64_t offset,
+                                               bool is_acknowledged) {
     const MutexLock lock(to->mutex_);
-    to->deliveries_.push_back(
-        {delivery.partition, delivery.offset, delivery.status.ok(), async::NowNs()});
+    to->deliveries_.push_back({partition, offset, is_acknowledged, async::NowNs()});
   };
-  ASSIGN_OR_RETURN(producer->producer_, rdkafka::Producer::Make(all, topic, client::TcpNetwork(),
-                                                                {.delivered = delivered,
-                                                                 .warn = [](std::string_view) {}}));
+  ASSIGN_OR_RETURN(producer->producer_,
+                   rdkafka::Producer::Make(properties, topic, client::TcpNetwork(), delivered));
   return producer;
 }
 
@@ -45,12 +42,8 @@ int64_t LibrdkafkaProducer::Poll(int64_t now_ns) {
   if (is_stopped_) return std::numeric_limits<int64_t>::max();
   const auto count = static_cast<int64_t>(ledgers_.size());
   for (; start_ns_ + sent_ * interval_ns_ <= now_ns; ++sent_) {
-    const std::string key = std::to_string(sent_ / count);
-    rdkafka::Record record;
-    record.partition = static_cast<int32_t>(sent_ % count);
-    record.key = key;
-    record.value = async::kRecordValue;
-    producer_->Send(record);
+    producer_->Send(static_cast<int32_t>(sent_ % count), std::to_string(sent_ / count),
+                    async::kRecordValue);
   }
   return start_ns_ + sent_ * interval_ns_;
 }

@@ -16,12 +16,12 @@ constexpr std::chrono::seconds kFinalFlushTimeout{5};
 FlushOnSignal::FlushOnSignal(std::function<void(size_t lost)> end)
     : signal_([this, end = std::move(end)](int exit_code) {
         is_ending_ = true;
-        rdkafka::Producer* const producer = producer_;
+        producer::Producer* const producer = producer_;
         end(producer == nullptr ? 0 : producer->Flush(kFinalFlushTimeout));
         std::_Exit(exit_code);
       }) {}
 
-void FlushOnSignal::Send(const rdkafka::Record& record) {
+void FlushOnSignal::Send(const client::Record& record) {
   while (is_ending_) pause();
   producer_.load()->Send(record);
 }

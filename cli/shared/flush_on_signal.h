@@ -9,7 +9,7 @@
 #include <functional>
 
 #include "cli/shared/stop_signal.h"
-#include "client/rdkafka/producer.h"
+#include "client/producer/producer.h"
 
 namespace garam::cli {
 
@@ -20,13 +20,13 @@ class FlushOnSignal {
   explicit FlushOnSignal(std::function<void(size_t lost)> end);
 
   // The producer must outlive this object.
-  void Watch(rdkafka::Producer& producer) { producer_ = &producer; }
+  void Watch(producer::Producer& producer) { producer_ = &producer; }
 
   // Sends through the watched producer. After a signal, blocks until the process exits.
-  void Send(const rdkafka::Record& record);
+  void Send(const client::Record& record);
 
  private:
-  std::atomic<rdkafka::Producer*> producer_ = nullptr;
+  std::atomic<producer::Producer*> producer_ = nullptr;
   std::atomic<bool> is_ending_ = false;
   const StopSignal signal_;
 };

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <iterator>
 #include <utility>
 
@@ -48,21 +49,28 @@ absl::Status LineSplitter::ReadByteOrderMark() {
 }
 
 bool LineSplitter::Next(std::string& line) {
-  constexpr int kEnd = std::streambuf::traits_type::eof();
   line.assign(line_start_);
   line_start_.clear();
-  int next = in_->sbumpc();
-  if (std::exchange(was_return_, false) && next == '\n') next = in_->sbumpc();
-  if (next == kEnd) return !line.empty();
-  for (; next != kEnd && next != '\n'; next = in_->sbumpc()) {
-    if (next == '\r') {
-      // Do not wait for a line feed: interactive input may block.
-      was_return_ = true;
-      break;
-    }
-    line += static_cast<char>(next);
+  while (!unread_.empty() || Refill()) {
+    if (std::exchange(was_return_, false) && unread_.front() == '\n') unread_.remove_prefix(1);
+    string_view part = unread_.substr(0, unread_.find('\n'));
+    part = part.substr(0, part.find('\r'));
+    line += part;
+    unread_.remove_prefix(part.size());
+    if (unread_.empty()) continue;
+    // Do not wait for a line feed after a carriage return: interactive input may block.
+    was_return_ = unread_.front() == '\r';
+    unread_.remove_prefix(1);
+    return true;
   }
-  return true;
+  return !line.empty();
+}
+
+bool LineSplitter::Refill() {
+  if (in_->sgetc() == std::streambuf::traits_type::eof()) return false;
+  const auto available = std::clamp<std::streamsize>(in_->in_avail(), 1, std::ssize(buffer_));
+  unread_ = {buffer_.data(), static_cast<size_t>(in_->sgetn(buffer_.data(), available))};
+  return !unread_.empty();
 }
 
 absl::StatusOr<LineParser> LineParser::Make(const client::Properties& properties) {
@@ -109,10 +117,10 @@ absl::StatusOr<LineParser> LineParser::Make(const client::Properties& properties
   return parser;
 }
 
-absl::StatusOr<rdkafka::Record> LineParser::Parse(string_view line) {
+absl::StatusOr<client::Record> LineParser::Parse(string_view line) {
   ++line_number_;
   line_ = line;
-  rdkafka::Record record;
+  client::Record record;
   ASSIGN_OR_RETURN(const auto headers,
                    Take(line, parses_headers_, headers_delimiter_, "headers delimiter"));
   ASSIGN_OR_RETURN(const auto key, Take(line, parses_key_, key_separator_, "key separator"));
@@ -139,10 +147,10 @@ absl::StatusOr<std::optional<string_view>> LineParser::Take(string_view& line, b
   return taken;
 }
 
-absl::StatusOr<std::vector<rdkafka::Header>> LineParser::ParseHeaders(string_view text) const {
+absl::StatusOr<std::vector<client::Header>> LineParser::ParseHeaders(string_view text) const {
   std::vector<string_view> pairs = Split(text, headers_separator_);
   while (pairs.size() > 1 && pairs.back().empty()) pairs.pop_back();
-  std::vector<rdkafka::Header> headers;
+  std::vector<client::Header> headers;
   for (const string_view pair : pairs) {
     const size_t end = pair.find(headers_key_separator_);
     if (end == string_view::npos) {

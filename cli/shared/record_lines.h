@@ -4,6 +4,7 @@
 // Threads: one.
 #pragma once
 
+#include <array>
 #include <istream>
 #include <optional>
 #include <sstream>
@@ -11,12 +12,13 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
+#include "client/core/record.h"
 #include "client/core/settings.h"
-#include "client/rdkafka/record.h"
 
 namespace garam::cli {
 
-// Splits input into lines that end in LF, CR LF or CR. All other bytes are preserved.
+// Splits input into lines that end in LF, CR LF or CR. All other bytes are preserved. It reads
+// ahead, so the stream is of no use to others afterwards.
 class LineSplitter {
  public:
   explicit LineSplitter(std::istream& in) : in_(in.rdbuf()) {}
@@ -31,9 +33,14 @@ class LineSplitter {
   bool Next(std::string& line);
 
  private:
+  // Reads the bytes that are available, and waits only for the first. False at the end.
+  bool Refill();
+
   std::streambuf* in_;
-  std::stringbuf decoded_;  // The decoded UTF-16 input; `in_` then points to it.
-  std::string line_start_;  // Bytes that were read as the prefix of a mark, but are data.
+  std::array<char, 8192> buffer_{};
+  std::string_view unread_;  // In buffer_.
+  std::stringbuf decoded_;   // The decoded UTF-16 input; `in_` then points to it.
+  std::string line_start_;   // Bytes that were read as the prefix of a mark, but are data.
   bool was_return_ = false;
 };
 
@@ -44,7 +51,7 @@ class LineParser {
   static absl::StatusOr<LineParser> Make(const client::Properties& properties);
 
   // The record points into `line`. Errors number the lines from 1.
-  absl::StatusOr<rdkafka::Record> Parse(std::string_view line);
+  absl::StatusOr<client::Record> Parse(std::string_view line);
 
  private:
   LineParser() = default;
@@ -53,7 +60,7 @@ class LineParser {
   absl::StatusOr<std::optional<std::string_view>> Take(std::string_view& line, bool is_enabled,
                                                        const std::string& separator,
                                                        std::string_view name) const;
-  absl::StatusOr<std::vector<rdkafka::Header>> ParseHeaders(std::string_view text) const;
+  absl::StatusOr<std::vector<client::Header>> ParseHeaders(std::string_view text) const;
   std::optional<std::string_view> UnlessNull(std::string_view text) const;
 
   bool parses_key_ = false;

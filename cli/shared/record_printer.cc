@@ -32,7 +32,7 @@ absl::Status RecordPrinter::Limits::CheckIdle(steady_clock::time_point since) co
 
 absl::Status RecordPrinter::Run(const Write& write) {
   while (!limits_.is_over() && (limits_.records == -1 || count_ < limits_.records)) {
-    ASSIGN_OR_RETURN(const rdkafka::Record* const record, Next());
+    ASSIGN_OR_RETURN(const client::Record* const record, Next());
     if (record == nullptr) break;
     ++count_;
     absl::Status status = write(*record, text_);
@@ -51,8 +51,8 @@ bool RecordPrinter::Print() {
   return out_.good();
 }
 
-absl::StatusOr<const rdkafka::Record*> RecordPrinter::Next() {
-  ASSIGN_OR_RETURN(const rdkafka::Record* record, consumer_.Poll(milliseconds(0)));
+absl::StatusOr<const client::Record*> RecordPrinter::Next() {
+  ASSIGN_OR_RETURN(const client::Record* record, consumer_.Poll(milliseconds(0)));
   if (record != nullptr) return record;
   if (!text_.empty() && !Print()) return CannotWrite();
   const auto begin = steady_clock::now();

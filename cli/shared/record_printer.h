@@ -28,7 +28,7 @@ class RecordPrinter {
     absl::Status CheckIdle(std::chrono::steady_clock::time_point since) const;
   };
   // Adds a record's text to `out`.
-  using Write = std::function<absl::Status(const rdkafka::Record& record, std::string& out)>;
+  using Write = std::function<absl::Status(const client::Record& record, std::string& out)>;
 
   RecordPrinter(rdkafka::Consumer& consumer, std::ostream& out, Limits limits)
       : consumer_(consumer), out_(out), limits_(std::move(limits)) {}
@@ -41,7 +41,7 @@ class RecordPrinter {
  private:
   bool Print();
   // Returns null when `is_over` is true.
-  absl::StatusOr<const rdkafka::Record*> Next();
+  absl::StatusOr<const client::Record*> Next();
 
   rdkafka::Consumer& consumer_;
   std::ostream& out_;

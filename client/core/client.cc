@@ -50,11 +50,19 @@ bool IsConnectionGone(ErrorCode code) {
   return code == ErrorCode::kNetworkException || code == ErrorCode::kRequestTimedOut;
 }
 
-// The newest version to use. Later versions of the offset APIs identify topics only by id.
+// The newest version to use.
 int16_t NewestVersion(const kafka::ApiInfo& api) {
-  const bool is_offset_api =
-      api.key == kafka::ApiKey::kOffsetCommit || api.key == kafka::ApiKey::kOffsetFetch;
-  return is_offset_api ? int16_t{9} : api.max_version;
+  switch (api.key) {
+    case kafka::ApiKey::kOffsetCommit:
+    case kafka::ApiKey::kOffsetFetch:
+      return 9;  // Later versions identify topics only by id.
+    case kafka::ApiKey::kAddPartitionsToTxn:
+      return 3;  // Later versions are for brokers.
+    case kafka::ApiKey::kEndTxn:
+      return 4;  // Later versions belong to transaction.version 2.
+    default:
+      return api.max_version;
+  }
 }
 
 // The newest version that the codec and the peer share.

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "client/core/errors.h"
+#include "client/core/record_clients.h"
 #include "client/rdkafka/handle.h"
 #include "client/rdkafka/start_offsets.h"
 #include "client/rdkafka/subscription.h"
@@ -24,6 +25,9 @@ constexpr milliseconds kLookupTimeout{2000};
 constexpr milliseconds kCommittedTimeout{10'000};
 constexpr milliseconds kCloseTimeout{5000};
 constexpr int kClosePollMs = 5;
+// A tenth of the limits of librdkafka's queue of fetched records.
+constexpr size_t kRecordsPerFetchWakeUp = 10'000;
+constexpr size_t kBytesPerFetchWakeUp = 6 << 20;
 
 static_assert(kFromBeginning == RD_KAFKA_OFFSET_BEGINNING && kFromBeginning == client::kEarliest);
 
@@ -84,9 +88,13 @@ class NativeConsumer final : public Consumer, private HandleOwner {
   absl::Status Start(const client::Properties& properties, client::Network& network) {
     ASSIGN_OR_RETURN(handle_, MakeHandle(Role::kConsumer, properties, network, *this));
     RETURN_IF_ERROR(StatusOf(rd_kafka_poll_set_consumer(handle_.get())));
-    ASSIGN_OR_RETURN(const Translation translation, Translate(Role::kConsumer, properties));
+    ASSIGN_OR_RETURN(const Translation translation, Translate(properties));
     settings_ = translation.consumer;
     ASSIGN_OR_RETURN(client::ClientSettings lookups, client::SettingsOf(properties, network));
+    if (const auto& login = lookups.security.login) {
+      username_ = login->username;
+      password_ = login->password;
+    }
     lookups.request_timeout = lookups.api_timeout = kLookupTimeout;
     lookups.retry_backoff = lookups.retry_backoff_max = milliseconds(100);
     // librdkafka warns about the same connections.
@@ -118,13 +126,14 @@ class NativeConsumer final : public Consumer, private HandleOwner {
     return StatusOf(rd_kafka_assign(handle_.get(), list.get()));
   }
 
-  absl::StatusOr<const Record*> Poll(milliseconds timeout) override {
+  absl::StatusOr<const client::Record*> Poll(milliseconds timeout) override {
     RETURN_IF_ERROR(subscription_->Refresh());
     message_.reset(rd_kafka_consumer_poll(handle_.get(), static_cast<int>(timeout.count())));
     RETURN_IF_ERROR(failure_);
     if (message_ == nullptr) return nullptr;
     if (message_->err == RD_KAFKA_RESP_ERR_NO_ERROR) {
       Read(*message_);
+      KeepFetching(message_->len);
       StorePosition(message_->offset + 1);
       return starts_->IsTooOld(record_) ? nullptr : &record_;
     }
@@ -186,9 +195,9 @@ class NativeConsumer final : public Consumer, private HandleOwner {
     record_.offset = message.offset;
     record_.timestamp_ms = rd_kafka_message_timestamp(&message, &type);
     record_.timestamp_type =
-        type == RD_KAFKA_TIMESTAMP_CREATE_TIME       ? Record::TimestampType::kCreateTime
-        : type == RD_KAFKA_TIMESTAMP_LOG_APPEND_TIME ? Record::TimestampType::kLogAppendTime
-                                                     : Record::TimestampType::kNone;
+        type == RD_KAFKA_TIMESTAMP_CREATE_TIME       ? client::Record::TimestampType::kCreateTime
+        : type == RD_KAFKA_TIMESTAMP_LOG_APPEND_TIME ? client::Record::TimestampType::kLogAppendTime
+                                                     : client::Record::TimestampType::kNone;
     record_.key = View(message.key, message.key_len);
     record_.value = View(message.payload, message.len);
     record_.headers.clear();
@@ -202,6 +211,20 @@ class NativeConsumer final : public Consumer, private HandleOwner {
          ++i) {
       record_.headers.push_back({name, View(value, size)});
     }
+  }
+
+  // When its queue is full, librdkafka 2.0 stops fetching, and its threads check the queue again
+  // only after a second. Setting the credentials is its only call that wakes them all without a
+  // request, so this sets the same ones while the queue drains.
+  void KeepFetching(size_t record_bytes) {
+    bytes_since_wake_up_ += record_bytes;
+    if (++records_since_wake_up_ < kRecordsPerFetchWakeUp &&
+        bytes_since_wake_up_ < kBytesPerFetchWakeUp) {
+      return;
+    }
+    records_since_wake_up_ = bytes_since_wake_up_ = 0;
+    // It fails only for a null pointer.
+    rd_kafka_sasl_set_credentials(handle_.get(), username_.c_str(), password_.c_str());
   }
 
   // Stores the position in the partition of message_. librdkafka commits what is stored:
@@ -293,13 +316,17 @@ class NativeConsumer final : public Consumer, private HandleOwner {
   const std::function<void(const std::string& topic, int32_t partition, int64_t offset)> at_end_;
   Handle handle_;
   std::unique_ptr<rd_kafka_message_t, DestroyMessage> message_;
-  Record record_;
+  client::Record record_;
   ConsumerSettings settings_;
   const SystemClock clock_{};
   std::optional<client::Client> client_;  // Sends the requests that librdkafka does not.
   std::optional<StartOffsets> starts_;
   std::optional<Subscription> subscription_;
   absl::Status failure_;  // Poll returns this error from a callback.
+  std::string username_;
+  std::string password_;
+  size_t records_since_wake_up_ = 0;
+  size_t bytes_since_wake_up_ = 0;
   bool uses_group_ = true;
   bool is_closing_ = false;
 };
@@ -308,7 +335,7 @@ class NativeConsumer final : public Consumer, private HandleOwner {
 
 absl::StatusOr<std::unique_ptr<Consumer>> Consumer::Make(const client::Properties& properties,
                                                          client::Network& network, Events events) {
-  RETURN_IF_ERROR(CheckAuthentication(properties, network));
+  RETURN_IF_ERROR(client::CheckAuthentication(properties, network));
   auto consumer = std::make_unique<NativeConsumer>(std::move(events));
   RETURN_IF_ERROR(consumer->Start(properties, network));
   return consumer;

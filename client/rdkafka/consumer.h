@@ -12,8 +12,8 @@
 
 #include "absl/status/statusor.h"
 #include "client/core/network.h"
+#include "client/core/record.h"
 #include "client/core/settings.h"
-#include "client/rdkafka/record.h"
 
 namespace garam::rdkafka {
 
@@ -57,7 +57,7 @@ class Consumer {
 
   // Returns the next record, or null if none arrives within `timeout`. The record is valid until
   // the next call. An error is fatal; transient errors are reported as warnings.
-  virtual absl::StatusOr<const Record*> Poll(std::chrono::milliseconds timeout) = 0;
+  virtual absl::StatusOr<const client::Record*> Poll(std::chrono::milliseconds timeout) = 0;
 };
 
 }  // namespace garam::rdkafka

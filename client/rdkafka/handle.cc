@@ -26,7 +26,6 @@ struct DestroyConf {
 using Conf = std::unique_ptr<rd_kafka_conf_t, DestroyConf>;
 
 constexpr std::chrono::seconds kRepeatWarningAfter{30};
-constexpr std::chrono::seconds kAuthenticationCheckTimeout{2};
 
 // A file without a name in any directory.
 class MemoryFile {
@@ -124,10 +123,33 @@ void SetCallbacks(rd_kafka_conf_t* conf, Role role, HandleOwner& owner) {
   }
 }
 
+// The defaults of Kafka's producer, except for linger.ms.
+Translation ProducerSettings(const client::Properties& properties) {
+  const std::string acks = client::TextProperty(properties, "acks", "all");
+  Translation translation;
+  translation.native = {{"acks", acks},
+                        {"batch.size", "16384"},
+                        {"delivery.timeout.ms", "120000"},
+                        {"enable.idempotence", acks == "all" || acks == "-1" ? "true" : "false"},
+                        {"linger.ms", "0"},
+                        {"max.in.flight.requests.per.connection", "5"},
+                        {"queue.buffering.max.kbytes", "32768"},
+                        {"queue.buffering.max.messages", "0"},
+                        {"reconnect.backoff.max.ms", "1000"},
+                        {"reconnect.backoff.ms", "50"},
+                        {"topic.metadata.propagation.max.ms", "60000"}};
+  return translation;
+}
+
 absl::StatusOr<Handle> Make(Role role, const client::Properties& properties,
                             client::Network& network, HandleOwner& owner) {
   ASSIGN_OR_RETURN(const client::ClientSettings checked, client::SettingsOf(properties, network));
-  ASSIGN_OR_RETURN(Translation translation, Translate(role, properties));
+  ASSIGN_OR_RETURN(Translation translation,
+                   role == Role::kProducer ? ProducerSettings(properties) : Translate(properties));
+  // The pause after a full queue is a second by default. Version 2.2 added this key.
+  if (role == Role::kConsumer && rd_kafka_version() >= 0x02020000) {
+    translation.native["fetch.queue.backoff.ms"] = "10";
+  }
   std::string servers;
   for (const client::Endpoint& endpoint : checked.bootstrap) {
     servers += (servers.empty() ? "" : ",") + endpoint.ToString();
@@ -195,16 +217,6 @@ absl::Status HandleOwner::RefreshToken(rd_kafka_t* handle) {
       extensions.size(), reason, sizeof(reason));
   return error == RD_KAFKA_RESP_ERR_NO_ERROR ? absl::OkStatus()
                                              : absl::InvalidArgumentError(reason);
-}
-
-absl::Status CheckAuthentication(const client::Properties& properties, client::Network& network) {
-  absl::StatusOr<client::ClientSettings> settings = client::SettingsOf(properties, network);
-  if (!settings.ok()) return absl::OkStatus();
-  // With a backoff as long as the timeout, the client does not retry.
-  settings->api_timeout = settings->retry_backoff = kAuthenticationCheckTimeout;
-  client::Client client(*std::move(settings), network, [](std::string_view) {});
-  const absl::Status status = client.Cluster().status();
-  return client::IsAuthenticationError(status) ? status : absl::OkStatus();
 }
 
 absl::StatusOr<Handle> MakeHandle(Role role, const client::Properties& properties,

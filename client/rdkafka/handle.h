@@ -18,6 +18,8 @@
 
 namespace garam::rdkafka {
 
+enum class Role { kProducer, kConsumer };
+
 struct DestroyHandle {
   void operator()(rd_kafka_t* handle) const { rd_kafka_destroy(handle); }
 };
@@ -63,14 +65,10 @@ class HandleOwner {
   std::map<std::string, std::chrono::steady_clock::time_point, std::less<>> last_warned_;
 };
 
-// `properties` have the names of Kafka's clients; `owner` outlives the instance.
+// `properties` have the names of Kafka's clients. A producer reads only bootstrap.servers, acks and
+// the security settings. `owner` outlives the instance.
 absl::StatusOr<Handle> MakeHandle(Role role, const client::Properties& properties,
                                   client::Network& network, HandleOwner& owner);
-
-// Makes one attempt to reach the cluster, and fails if its certificate or the client's login is
-// rejected. The error then has a remedy, which those of librdkafka lack. Other errors are left to
-// MakeHandle and librdkafka.
-absl::Status CheckAuthentication(const client::Properties& properties, client::Network& network);
 
 // Converts a broker's error to a client::KafkaError. An error of librdkafka itself gets `reason` as
 // its message, or else librdkafka's text.

@@ -9,6 +9,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "client/core/record_clients.h"
 #include "common/status.h"
 #include "common/text/numbers.h"
 #include "common/text/times.h"
@@ -37,12 +38,6 @@ Value Clamped(const std::string& value) {
 
 // The system's default is -1 in Kafka and 0 in librdkafka.
 constexpr auto kSocketBytes = Clamped<0, 100'000'000, -1>;
-
-Value KibibytesOf(const std::string& value) {
-  int64_t bytes = 0;
-  if (!ParseNumber(value, bytes)) return value;
-  return std::to_string(std::clamp<int64_t>(bytes / 1024, 1, kIntMax));
-}
 
 absl::StatusOr<std::chrono::milliseconds> ResetDuration(std::string_view strategy) {
   ASSIGN_OR_RETURN(const std::chrono::milliseconds duration,
@@ -90,127 +85,48 @@ Value Assignors(const std::string& value) {
   return names.empty() ? "range" : absl::StrJoin(names, ",");
 }
 
-enum class Side { kBoth, kProducer, kConsumer };
-
 struct Name {
-  std::string_view kafka;   // A name that ends with a dot is a prefix.
-  std::string_view native;  // Empty if librdkafka has no counterpart.
-  Side side = Side::kBoth;
+  std::string_view kafka;
+  std::string_view native;
   Value (*convert)(const std::string& value) = nullptr;
 };
 
 constexpr Name kSettingsNames[] = {
-    {"acks", "acks", Side::kProducer},
-    {"allow.auto.create.topics", "allow.auto.create.topics", Side::kConsumer},
-    {"auto.commit.interval.ms", "auto.commit.interval.ms", Side::kConsumer, Clamped<10, kDayMs>},
-    {"auto.offset.reset", "auto.offset.reset", Side::kConsumer, OffsetReset},
-    {"batch.size", "batch.size", Side::kProducer, Clamped<1, kIntMax>},
+    {"allow.auto.create.topics", "allow.auto.create.topics"},
+    {"auto.commit.interval.ms", "auto.commit.interval.ms", Clamped<10, kDayMs>},
+    {"auto.offset.reset", "auto.offset.reset", OffsetReset},
     {"bootstrap.servers", "bootstrap.servers"},
-    {"buffer.memory", "queue.buffering.max.kbytes", Side::kProducer, KibibytesOf},
-    {"check.crcs", "check.crcs", Side::kConsumer},
+    {"check.crcs", "check.crcs"},
     {"client.id", "client.id"},
     {"client.rack", "client.rack"},
-    {"compression.type", "compression.type", Side::kProducer},
-    {"connections.max.idle.ms", "connections.max.idle.ms", Side::kBoth,
-     Clamped<0, kIntMax, INT64_MIN>},
-    {"delivery.timeout.ms", "delivery.timeout.ms", Side::kProducer, Clamped<0, kIntMax>},
-    {"enable.auto.commit", "enable.auto.commit", Side::kConsumer},
-    {"enable.idempotence", "enable.idempotence", Side::kProducer},
-    {"fetch.max.bytes", "fetch.max.bytes", Side::kConsumer, Clamped<1000, kIntMax - 512>},
-    {"fetch.max.wait.ms", "fetch.wait.max.ms", Side::kConsumer, Clamped<0, 300'000>},
-    {"fetch.min.bytes", "fetch.min.bytes", Side::kConsumer, Clamped<1, 100'000'000>},
-    {"group.id", "group.id", Side::kConsumer},
-    {"group.instance.id", "group.instance.id", Side::kConsumer},
-    {"heartbeat.interval.ms", "heartbeat.interval.ms", Side::kConsumer, Clamped<1, kOverflowMs>},
-    {"isolation.level", "isolation.level", Side::kConsumer},
-    {"linger.ms", "linger.ms", Side::kProducer, Clamped<0, 900'000>},
-    {"max.block.ms", "topic.metadata.propagation.max.ms", Side::kProducer, Clamped<0, kOverflowMs>},
-    {"max.in.flight.requests.per.connection", "max.in.flight.requests.per.connection",
-     Side::kProducer, Clamped<1, 1'000'000, 1>},
-    {"max.partition.fetch.bytes", "max.partition.fetch.bytes", Side::kConsumer,
-     Clamped<1, 1'000'000'000>},
-    {"max.poll.interval.ms", "max.poll.interval.ms", Side::kConsumer, Clamped<1, kDayMs, 1>},
-    {"max.request.size", "message.max.bytes", Side::kProducer, Clamped<1000, 1'000'000'000>},
+    {"connections.max.idle.ms", "connections.max.idle.ms", Clamped<0, kIntMax, INT64_MIN>},
+    {"enable.auto.commit", "enable.auto.commit"},
+    {"fetch.max.bytes", "fetch.max.bytes", Clamped<1000, kIntMax - 512>},
+    {"fetch.max.wait.ms", "fetch.wait.max.ms", Clamped<0, 300'000>},
+    {"fetch.min.bytes", "fetch.min.bytes", Clamped<1, 100'000'000>},
+    {"group.id", "group.id"},
+    {"group.instance.id", "group.instance.id"},
+    {"heartbeat.interval.ms", "heartbeat.interval.ms", Clamped<1, kOverflowMs>},
+    {"isolation.level", "isolation.level"},
+    {"max.partition.fetch.bytes", "max.partition.fetch.bytes", Clamped<1, 1'000'000'000>},
+    {"max.poll.interval.ms", "max.poll.interval.ms", Clamped<1, kDayMs, 1>},
     // Cached metadata expires after three times this interval.
-    {"metadata.max.age.ms", "topic.metadata.refresh.interval.ms", Side::kBoth,
-     Clamped<100, kOverflowMs / 3>},
-    {"partition.assignment.strategy", "partition.assignment.strategy", Side::kConsumer, Assignors},
-    {"receive.buffer.bytes", "socket.receive.buffer.bytes", Side::kBoth, kSocketBytes},
-    {"reconnect.backoff.max.ms", "reconnect.backoff.max.ms", Side::kBoth, Clamped<0, kHourMs>},
-    {"reconnect.backoff.ms", "reconnect.backoff.ms", Side::kBoth, Clamped<0, kHourMs>},
-    {"request.timeout.ms", "socket.timeout.ms", Side::kBoth, Clamped<10, 300'000>},
-    {"retries", "retries", Side::kProducer, Clamped<0, kIntMax>},
-    {"retry.backoff.ms", "retry.backoff.ms", Side::kProducer, Clamped<1, 300'000>},
-    {"send.buffer.bytes", "socket.send.buffer.bytes", Side::kBoth, kSocketBytes},
-    {"session.timeout.ms", "session.timeout.ms", Side::kConsumer, Clamped<1, kOverflowMs, 1>},
-    {"socket.connection.setup.timeout.ms", "socket.connection.setup.timeout.ms", Side::kBoth,
+    {"metadata.max.age.ms", "topic.metadata.refresh.interval.ms", Clamped<100, kOverflowMs / 3>},
+    {"partition.assignment.strategy", "partition.assignment.strategy", Assignors},
+    {"receive.buffer.bytes", "socket.receive.buffer.bytes", kSocketBytes},
+    {"reconnect.backoff.max.ms", "reconnect.backoff.max.ms", Clamped<0, kHourMs>},
+    {"reconnect.backoff.ms", "reconnect.backoff.ms", Clamped<0, kHourMs>},
+    {"request.timeout.ms", "socket.timeout.ms", Clamped<10, 300'000>},
+    {"send.buffer.bytes", "socket.send.buffer.bytes", kSocketBytes},
+    {"session.timeout.ms", "session.timeout.ms", Clamped<1, kOverflowMs, 1>},
+    {"socket.connection.setup.timeout.ms", "socket.connection.setup.timeout.ms",
      Clamped<1000, kIntMax>},
-    {"transaction.timeout.ms", "transaction.timeout.ms", Side::kProducer,
-     Clamped<1000, kIntMax, 1>},
-    {"transactional.id", "transactional.id", Side::kProducer},
-    // Ignored here: specific to the JVM, handled differently by librdkafka, or read by security.h.
-    {"bootstrap.resolve.timeout.ms", ""},
-    {"buffer.memory.allocation.strategy", "", Side::kProducer},
-    {"client.dns.lookup", ""},
-    {"compression.gzip.level", "", Side::kProducer},
-    {"compression.lz4.level", "", Side::kProducer},
-    {"compression.zstd.level", "", Side::kProducer},
-    {"config.providers", ""},
-    {"default.api.timeout.ms", ""},  // For admin clients, which may share the file.
-    {"enable.metrics.push", ""},
-    {"exclude.internal.topics", "", Side::kConsumer},
-    {"garam.ssl.", ""},
-    {"group.protocol", "", Side::kConsumer},
-    {"group.remote.assignor", "", Side::kConsumer},
-    {"interceptor.classes", ""},
-    {"key.deserializer", "", Side::kConsumer},
-    {"key.serializer", "", Side::kProducer},
-    {"max.poll.records", "", Side::kConsumer},
-    {"metadata.cluster.check.enable", ""},
-    {"metadata.max.idle.ms", "", Side::kProducer},
-    {"metadata.recovery.", ""},
-    {"metric.reporters", ""},
-    {"metrics.", ""},
-    {"partitioner.", "", Side::kProducer},  // client/rdkafka/partitioner.h
-    {"retry.backoff.max.ms", ""},
-    {"retry.backoff.ms", "", Side::kConsumer},
-    {"sasl.", ""},
-    {"security.", ""},
-    {"share.", "", Side::kConsumer},
-    {"socket.connection.setup.timeout.max.ms", ""},
-    {"ssl.", ""},
-    {"transaction.two.phase.commit.enable", "", Side::kProducer},
-    {"value.deserializer", "", Side::kConsumer},
-    {"value.serializer", "", Side::kProducer},
 };
 
-const Name* Find(std::string_view kafka, Role role) {
-  const Side other = role == Role::kProducer ? Side::kConsumer : Side::kProducer;
-  const auto* found =
-      std::find_if(std::begin(kSettingsNames), std::end(kSettingsNames), [&](const Name& name) {
-        const bool matches =
-            name.kafka.ends_with('.') ? kafka.starts_with(name.kafka) : kafka == name.kafka;
-        return matches && name.side != other;
-      });
-  return found == std::end(kSettingsNames) ? nullptr : found;
-}
-
-// The defaults of Kafka's clients that differ from librdkafka's.
-Properties DefaultsOf(Role role) {
-  if (role == Role::kConsumer) {
-    return {{"allow.auto.create.topics", "true"},
-            {"auto.offset.reset", "latest"},
-            {"check.crcs", "true"},
-            {"isolation.level", "read_uncommitted"},
-            {"reconnect.backoff.ms", "50"}};
-  }
-  return {{"batch.size", std::to_string(kBatchBytes)},
-          {"buffer.memory", "33554432"},
-          {"max.block.ms", "60000"},
-          {"max.in.flight.requests.per.connection", "5"},
-          {"max.request.size", "1048576"},
-          {"reconnect.backoff.ms", "50"}};
-}
+// The consumer's keys that have no counterpart in librdkafka.
+constexpr std::string_view kUntranslatedKeys[] = {
+    "exclude.internal.topics", "group.protocol", "group.remote.assignor", "key.deserializer",
+    "max.poll.records",        "share.",         "value.deserializer"};
 
 std::optional<int64_t> NumberIn(const Properties& properties, std::string_view name) {
   int64_t number = 0;
@@ -225,26 +141,18 @@ bool IsOneOf(const Properties& properties, std::string_view name,
          0;
 }
 
-// Kafka's producer is idempotent by default, unless another setting rules that out.
-bool IsIdempotent(const Properties& properties) {
-  return IsOneOf(properties, "acks", {"", "all", "-1"}) && NumberIn(properties, "retries") != 0 &&
-         NumberIn(properties, "max.in.flight.requests.per.connection") <= 5;
-}
-
-// The given properties, trimmed, and the defaults of Kafka's clients. Some depend on other values.
-Properties WithDefaults(Role role, const Properties& given) {
+// The given properties, trimmed, and the defaults of Kafka's consumer that differ from
+// librdkafka's.
+Properties WithDefaults(const Properties& given) {
   Properties all = given;
   for (auto& [key, value] : all) absl::StripAsciiWhitespace(&value);
   const auto backoff = all.find("reconnect.backoff.ms");
   all.emplace("reconnect.backoff.max.ms", backoff == all.end() ? "1000" : backoff->second);
-  all.merge(DefaultsOf(role));
-  if (role == Role::kConsumer) return all;
-  all.emplace("enable.idempotence", IsIdempotent(all) ? "true" : "false");
-  const auto time_ms = [&](std::string_view name, int64_t fallback) {
-    return std::clamp<int64_t>(NumberIn(all, name).value_or(fallback), 0, kIntMax);
-  };
-  const int64_t attempt_ms = time_ms("linger.ms", 5) + time_ms("request.timeout.ms", 30'000);
-  all.emplace("delivery.timeout.ms", std::to_string(std::max<int64_t>(120'000, attempt_ms)));
+  all.insert({{"allow.auto.create.topics", "true"},
+              {"auto.offset.reset", "latest"},
+              {"check.crcs", "true"},
+              {"isolation.level", "read_uncommitted"},
+              {"reconnect.backoff.ms", "50"}});
   return all;
 }
 
@@ -265,35 +173,6 @@ void ReconcileConsumer(Properties& native) {
   if (const auto bytes = NumberIn(native, "fetch.max.bytes"); bytes > 0) {
     Limit(native, "message.max.bytes", *bytes, 1'000'000);
   }
-}
-
-// The same for the producer.
-void ReconcileProducer(Properties& native) {
-  native["queue.buffering.max.messages"] = "0";  // Kafka limits only the bytes.
-  // A record that is larger than the buffer must fail, or it would wait for space forever.
-  if (const auto kibibytes = NumberIn(native, "queue.buffering.max.kbytes")) {
-    Limit(native, "message.max.bytes", *kibibytes * 1024);
-  }
-  const int64_t transaction_ms = NumberIn(native, "transaction.timeout.ms").value_or(60'000);
-  if (native.contains("transactional.id") && transaction_ms > 0) {
-    Limit(native, "delivery.timeout.ms", transaction_ms);
-    Limit(native, "socket.timeout.ms", transaction_ms);
-  }
-  const auto delivery_ms = NumberIn(native, "delivery.timeout.ms");
-  if (delivery_ms > 0 && NumberIn(native, "linger.ms") >= delivery_ms) {
-    Limit(native, "linger.ms", *delivery_ms / 2);
-  }
-}
-
-// Kafka has a level for each kind of compression, librdkafka one for the kind that is used.
-void AddCompressionLevel(const Properties& properties, Properties& native) {
-  const std::string type =
-      absl::AsciiStrToLower(client::TextProperty(properties, "compression.type"));
-  const auto level = properties.find(fmt::format("compression.{}.level", type));
-  if (level == properties.end()) return;
-  // The fastest levels of zstd are negative. For librdkafka, -1 and 0 are its default level.
-  const bool is_fast = type == "zstd" && NumberIn(properties, level->first).value_or(0) < 0;
-  native["compression.level"] = is_fast ? "1" : *Clamped<0, 12>(level->second);
 }
 
 ConsumerSettings ConsumerSettingsOf(const Properties& properties) {
@@ -320,13 +199,11 @@ ConsumerSettings ConsumerSettingsOf(const Properties& properties) {
   return settings;
 }
 
-std::vector<std::string> Warnings(const Properties& properties,
-                                  const std::vector<std::string>& unknown) {
+std::vector<std::string> Warnings(const Properties& properties) {
   std::vector<std::string> warnings;
-  if (!unknown.empty()) {
-    warnings.push_back(fmt::format("These configurations '[{}]' were supplied but are not used.",
-                                   absl::StrJoin(unknown, ", ")));
-  }
+  std::vector<std::string_view> keys(std::begin(kUntranslatedKeys), std::end(kUntranslatedKeys));
+  for (const Name& name : kSettingsNames) keys.push_back(name.kafka);
+  if (const auto unused = client::UnusedKeysWarning(properties, keys)) warnings.push_back(*unused);
   if (IsOneOf(properties, "group.protocol", {"consumer"})) {
     warnings.emplace_back(
         "This command's client does not support group.protocol=consumer, and uses the classic "
@@ -347,17 +224,12 @@ std::vector<std::string> Warnings(const Properties& properties,
 
 }  // namespace
 
-absl::StatusOr<Translation> Translate(Role role, const Properties& properties) {
-  const Properties all = WithDefaults(role, properties);
+absl::StatusOr<Translation> Translate(const Properties& properties) {
+  const Properties all = WithDefaults(properties);
   Translation translation;
-  std::vector<std::string> unknown;
   for (const auto& [key, value] : all) {
-    const Name* const name = Find(key, role);
-    if (name == nullptr) {
-      unknown.push_back(key);
-      continue;
-    }
-    if (name->native.empty()) continue;
+    const Name* const name = std::ranges::find(kSettingsNames, key, &Name::kafka);
+    if (name == std::end(kSettingsNames)) continue;
     const Value converted = name->convert == nullptr ? value : name->convert(value);
     if (!converted.ok()) {
       return absl::InvalidArgumentError(fmt::format("Invalid value {} for configuration {}: {}",
@@ -369,14 +241,9 @@ absl::StatusOr<Translation> Translate(Role role, const Properties& properties) {
   if (const auto max_ms = NumberIn(translation.native, "reconnect.backoff.max.ms"); max_ms >= 0) {
     Limit(translation.native, "reconnect.backoff.ms", *max_ms);
   }
-  if (role == Role::kConsumer) {
-    ReconcileConsumer(translation.native);
-    translation.consumer = ConsumerSettingsOf(all);
-  } else {
-    ReconcileProducer(translation.native);
-    AddCompressionLevel(all, translation.native);
-  }
-  translation.warnings = Warnings(all, unknown);
+  ReconcileConsumer(translation.native);
+  translation.consumer = ConsumerSettingsOf(all);
+  translation.warnings = Warnings(all);
   return translation;
 }
 

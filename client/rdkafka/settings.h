@@ -1,4 +1,4 @@
-// Translates the properties of Kafka's clients into those of librdkafka.
+// Translates the properties of Kafka's consumer into those of librdkafka.
 //
 // Threads: any.
 #pragma once
@@ -12,11 +12,6 @@
 #include "client/requests/offsets.h"
 
 namespace garam::rdkafka {
-
-enum class Role { kProducer, kConsumer };
-
-// The default batch.size of Kafka's producer.
-inline constexpr int64_t kBatchBytes = 16384;
 
 // The consumer's settings that client/rdkafka implements, because librdkafka does not.
 struct ConsumerSettings {
@@ -41,6 +36,6 @@ struct Translation {
 // Properties without a counterpart in librdkafka are omitted. A value that Kafka's clients accept
 // and librdkafka would reject becomes the nearest one that librdkafka accepts. Fails for an unknown
 // assignor or an invalid duration; librdkafka rejects other invalid values.
-absl::StatusOr<Translation> Translate(Role role, const client::Properties& properties);
+absl::StatusOr<Translation> Translate(const client::Properties& properties);
 
 }  // namespace garam::rdkafka

@@ -32,7 +32,7 @@ StartOffsets::Offsets StartOffsets::Find(const Offsets& committed) {
   return offsets;
 }
 
-bool StartOffsets::IsTooOld(const Record& record) {
+bool StartOffsets::IsTooOld(const client::Record& record) {
   if (start_times_ms_.empty()) return false;
   const auto start = start_times_ms_.find({std::string(record.topic), record.partition});
   if (start == start_times_ms_.end()) return false;

@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "client/core/client.h"
-#include "client/rdkafka/record.h"
+#include "client/core/record.h"
 #include "client/rdkafka/settings.h"
 #include "common/clock.h"
 
@@ -39,7 +39,7 @@ class StartOffsets {
 
   // With by_duration, a partition whose offset was not found is read from its beginning. True for
   // its records before the first one that is recent enough.
-  bool IsTooOld(const Record& record);
+  bool IsTooOld(const client::Record& record);
 
  private:
   using Partitions = std::vector<client::TopicPartition>;

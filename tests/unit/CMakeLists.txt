@@ -62,7 +62,7 @@ garam_test(control_test THREADS SOURCES broker/peers/grpc/ DEPS garam_control ga
 
 garam_test(client_test TOOLS
   SOURCES client/
-  DEPS garam_backup garam_dead_letters garam_rdkafka garam_special_clients)
+  DEPS garam_backup garam_dead_letters garam_producer garam_rdkafka garam_special_clients)
 garam_test(console_test TOOLS SOURCES broker/console/ console/ DEPS garam_console)
 garam_test(cli_test TOOLS SOURCES cli/ EXCEPT cli/experiment/ DEPS garam_own_commands)
 garam_test(experiment_test TOOLS SOURCES cli/experiment/ DEPS garam_own_commands)

@@ -23,7 +23,8 @@ LAYERS = {
     "client/browse": "client proto/kafka",
     "client/dead_letters": "client client/admin client/browse proto/kafka",
     "client/backup": "client client/browse proto/kafka security",
-    "client/rdkafka": "client client/admin proto/kafka security",
+    "client/producer": "client client/admin proto/kafka",
+    "client/rdkafka": "client proto/kafka security",
     "client/async": "client proto/kafka security",
     "client/share": "client proto/kafka",
     "client/verifiable": "client client/admin proto/kafka",
@@ -65,12 +66,12 @@ LAYERS = {
                   "broker/peers/auth broker/peers/grpc broker/peers/streams broker/peers/wire broker/peers/zookeeper "
                   "broker/replica broker/security security storage",
 
-    "cli/shared": "client client/rdkafka",
+    "cli/shared": "client client/producer client/rdkafka",
     "cli/experiment": "client client/async client/rdkafka proto/kafka",
-    "cli/kafka": "cli/shared client client/admin client/rdkafka client/share client/verifiable "
+    "cli/kafka": "cli/shared client client/admin client/producer client/rdkafka client/share client/verifiable "
                  "coordinator/groups/regex proto/kafka security storage/format",
     "cli/garam": "cli/experiment cli/kafka cli/shared client client/admin client/async client/backup "
-                 "client/dead_letters client/rdkafka proto/kafka security",
+                 "client/dead_letters client/producer client/rdkafka proto/kafka security",
     "bench": "broker/partition/producers cli/experiment client client/async proto/kafka security storage "
              "storage/compaction",
 }

@@ -123,7 +123,7 @@ std::string TimeText(int64_t time_ms) {
                      (time - seconds).count());
 }
 
-std::string LineOf(const Session& session, const rdkafka::Record& record) {
+std::string LineOf(const Session& session, const client::Record& record) {
   if (session.wants_json()) return JsonLine(ToJson(record));
   constexpr std::string_view kNull = "null";
   const Terminal& terminal = session.terminal();
@@ -131,7 +131,7 @@ std::string LineOf(const Session& session, const rdkafka::Record& record) {
   if (!session.options().Has("verbose")) return terminal.Escape(value, "\t\n") + "\n";
   std::string where = fmt::format("{}-{} {} {}", record.topic, record.partition, record.offset,
                                   TimeText(record.timestamp_ms));
-  for (const rdkafka::Header& header : record.headers) {
+  for (const client::Header& header : record.headers) {
     where += fmt::format(" {}={}", header.key, header.value.value_or(kNull));
   }
   return fmt::format("{} {} {}\n", terminal.Paint(terminal.Escape(where), Colour::kFaint),
@@ -236,7 +236,7 @@ absl::StatusOr<int> Consume(Session& session) {
       .is_over = [&] { return stopped != 0 || (stops_at_end && ends.AreAllReached()); },
       .out_descriptor = STDOUT_FILENO};
   RecordPrinter printer(*consumer, invocation.out, std::move(limits));
-  const absl::Status status = printer.Run([&](const rdkafka::Record& record, std::string& out) {
+  const absl::Status status = printer.Run([&](const client::Record& record, std::string& out) {
     should_announce_wait = false;
     out += LineOf(session, record);
     return absl::OkStatus();

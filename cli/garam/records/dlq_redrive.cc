@@ -21,10 +21,10 @@ namespace dl = dead_letters;
 
 absl::StatusOr<browse::Contents> ParseCorrection(const std::string& line) {
   ASSIGN_OR_RETURN(const ParsedRecord parsed, ParsedRecord::Parse(line));
-  const rdkafka::Record record = parsed.Get();
+  const client::Record record = parsed.Get();
   const auto copy = [](const auto& bytes) { return std::optional<std::string>(bytes); };
   browse::Contents contents{copy(record.key), copy(record.value)};
-  for (const rdkafka::Header& header : record.headers) {
+  for (const client::Header& header : record.headers) {
     contents.headers.push_back({std::string(header.key), copy(header.value)});
   }
   return contents;

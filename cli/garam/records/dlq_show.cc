@@ -128,7 +128,7 @@ absl::Status PrintLetterList(Session& session, const LetterArguments& arguments,
 }
 
 json::object StoredRecordJson(const std::string& topic, const browse::Record& stored) {
-  rdkafka::Record record;
+  client::Record record;
   record.topic = topic;
   record.partition = stored.partition;
   record.offset = stored.offset;

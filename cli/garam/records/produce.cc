@@ -18,7 +18,7 @@
 #include "cli/shared/record_lines.h"
 #include "client/admin/cluster_view.h"
 #include "client/core/errors.h"
-#include "client/rdkafka/producer.h"
+#include "client/producer/producer.h"
 #include "common/mutex.h"
 #include "common/records/codec_names.h"
 #include "common/status.h"
@@ -47,7 +47,7 @@ class RecordDefaults {
   }
 
   // A record's own key takes precedence over --key.
-  void AddTo(rdkafka::Record& record) const {
+  void AddTo(client::Record& record) const {
     if (!record.key && key_) record.key = key_;
     record.partition = partition_;
     for (const auto& [name, value] : headers_) record.headers.push_back({name, value});
@@ -65,19 +65,19 @@ class DeliveryReport {
   DeliveryReport(Session& session, std::string topic)
       : session_(session), topic_(std::move(topic)) {}
 
-  void Add(const rdkafka::Delivery& delivery) {
+  void Add(const producer::Delivery& delivery) {
     const MutexLock lock(mutex_);
     if (!delivery.status.ok()) {
       if (++lost_ == 1) error_ = delivery.status;
-      return;
+    } else if (++written_ == 1) {
+      first_ = delivery;
     }
-    ++written_;
-    last_ = delivery;
-    if (session_.wants_json()) {
+    if (!session_.wants_json()) return;
+    if (delivery.status.ok()) {
       session_.Print(
           "", {{"topic", topic_}, {"partition", delivery.partition}, {"offset", delivery.offset}});
-      session_.invocation().out.flush();
     }
+    if (!delivery.has_more) session_.invocation().out.flush();
   }
 
   // Prints the summary on the first call. `waiting` is the number of records that will never be
@@ -88,12 +88,12 @@ class DeliveryReport {
     lost_ += waiting;
     Invocation& invocation = session_.invocation();
     if (!session_.wants_json() && (written_ > 0 || lost_ == 0)) {
-      invocation.out << fmt::format("Wrote {} to {}{}.\n", Counted(written_, "record"), topic_,
-                                    written_ == 1 ? fmt::format(", partition {}, offset {}",
-                                                                last_.partition, last_.offset)
-                                                  : "")
-                     << std::flush;
+      invocation.out << fmt::format(
+          "Wrote {} to {}{}.\n", Counted(written_, "record"), topic_,
+          written_ == 1 ? fmt::format(", partition {}, offset {}", first_.partition, first_.offset)
+                        : "");
     }
+    invocation.out.flush();
     if (lost_ > 0) invocation.err << Counted(lost_, "record") << " not written.\n";
     return error_;
   }
@@ -104,12 +104,12 @@ class DeliveryReport {
   Mutex mutex_;
   size_t written_ ABSL_GUARDED_BY(mutex_) = 0;
   size_t lost_ ABSL_GUARDED_BY(mutex_) = 0;
-  rdkafka::Delivery last_ ABSL_GUARDED_BY(mutex_);
+  producer::Delivery first_ ABSL_GUARDED_BY(mutex_);
   absl::Status error_ ABSL_GUARDED_BY(mutex_);  // The first delivery error.
   bool is_printed_ ABSL_GUARDED_BY(mutex_) = false;
 };
 
-using Send = std::function<void(rdkafka::Record record)>;
+using Send = std::function<void(client::Record record)>;
 
 absl::Status SendJsonLines(LineSplitter& lines, const std::string& source, const Send& send) {
   int64_t number = 0;
@@ -142,7 +142,7 @@ absl::Status SendLines(const Options& options, std::istream& in, const Send& sen
   if (!separator.empty()) properties = {{"parse.key", "true"}, {"key.separator", separator}};
   ASSIGN_OR_RETURN(LineParser parser, LineParser::Make(properties));
   for (std::string line; lines.Next(line);) {
-    const absl::StatusOr<rdkafka::Record> record = parser.Parse(line);
+    const absl::StatusOr<client::Record> record = parser.Parse(line);
     if (!record.ok()) {
       return WithHint(record.status(),
                       fmt::format("Each line must be KEY{}VALUE. Correct this line, and "
@@ -169,7 +169,7 @@ absl::Status SendAll(Session& session, const std::string& file_text, const Send&
     return SendLines(options, session.invocation().in, send);
   }
   for (size_t i = 1; i < words.size(); ++i) {
-    rdkafka::Record record;
+    client::Record record;
     record.value = words[i];
     send(std::move(record));
   }
@@ -223,16 +223,16 @@ absl::StatusOr<int> Produce(Session& session) {
 
   std::signal(SIGPIPE, SIG_IGN);  // Keep producing even if standard output is closed.
   DeliveryReport report(session, topic);
-  std::unique_ptr<rdkafka::Producer> producer;
+  std::unique_ptr<producer::Producer> producer;
   // The process exits right after this callback, so the error has no recipient.
   FlushOnSignal signal([&](size_t lost) { report.PrintSummary(lost).IgnoreError(); });
-  rdkafka::Producer::Events events;
+  producer::Producer::Events events;
   events.warn = [&](std::string_view line) { session.ShowWarning(line); };
-  events.delivered = [&](const rdkafka::Delivery& delivery) { report.Add(delivery); };
+  events.delivered = [&](const producer::Delivery& delivery) { report.Add(delivery); };
   ASSIGN_OR_RETURN(
-      producer, rdkafka::Producer::Make(properties, topic, session.invocation().network, events));
+      producer, producer::Producer::Make(properties, topic, session.invocation().network, events));
   signal.Watch(*producer);
-  const absl::Status status = SendAll(session, text, [&](rdkafka::Record record) {
+  const absl::Status status = SendAll(session, text, [&](client::Record record) {
     defaults.AddTo(record);
     signal.Send(record);
   });

@@ -46,9 +46,9 @@ absl::StatusOr<std::optional<std::string>> BytesOf(const ExactJson& document,
 
 }  // namespace
 
-json::object ToJson(const rdkafka::Record& record) {
+json::object ToJson(const client::Record& record) {
   json::array headers;
-  for (const rdkafka::Header& header : record.headers) {
+  for (const client::Header& header : record.headers) {
     headers.push_back(json::object{{"key", ValueOf(header.key)}, {"value", ValueOf(header.value)}});
   }
   return {{"topic", record.topic},        {"partition", record.partition},
@@ -79,8 +79,8 @@ absl::StatusOr<ParsedRecord> ParsedRecord::Parse(const std::string& line) {
   return record;
 }
 
-rdkafka::Record ParsedRecord::Get() const {
-  rdkafka::Record record;
+client::Record ParsedRecord::Get() const {
+  client::Record record;
   record.key = key_;
   record.value = value_;
   for (const auto& [name, value] : headers_) record.headers.push_back({name, value});

@@ -8,12 +8,12 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "client/rdkafka/record.h"
+#include "client/core/record.h"
 
 namespace garam::cli {
 
 // Bytes that are not valid UTF-8 become {"base64": "..."}.
-boost::json::object ToJson(const rdkafka::Record& record);
+boost::json::object ToJson(const client::Record& record);
 
 // A record that owns its bytes.
 class ParsedRecord {
@@ -23,7 +23,7 @@ class ParsedRecord {
   static absl::StatusOr<ParsedRecord> Parse(const std::string& line);
 
   // The result points into this object.
-  rdkafka::Record Get() const;
+  client::Record Get() const;
 
  private:
   using Text = std::optional<std::string>;

@@ -93,7 +93,7 @@ absl::StatusOr<ConsumerStats> Read(rdkafka::Consumer& consumer,
   int64_t last_record = begin;
   while (all.records < settings.records) {
     // Read the clock once for up to 500 available records, not once for each.
-    ASSIGN_OR_RETURN(const rdkafka::Record* record, consumer.Poll(kConsumerPerfPollTimeout));
+    ASSIGN_OR_RETURN(const client::Record* record, consumer.Poll(kConsumerPerfPollTimeout));
     all.end = SystemClock().WallMs();
     if (record == nullptr && all.end - last_record > settings.timeout_ms) {
       out << PerfTimeoutWarning(settings);

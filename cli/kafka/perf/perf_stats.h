@@ -1,4 +1,5 @@
-// The statistics that Kafka's perf tests collect and print. Times are in ms since 1970.
+// The statistics that Kafka's perf tests collect and print. Times are in ms, and those
+// of consumers count from 1970.
 //
 // Threads: one at a time.
 #pragma once

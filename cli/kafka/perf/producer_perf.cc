@@ -2,10 +2,12 @@
 #include <fmt/format.h>
 
 #include <chrono>
+#include <cstring>
 #include <filesystem>
 #include <map>
 #include <ostream>
 #include <random>
+#include <span>
 #include <thread>
 
 #include "absl/strings/numbers.h"
@@ -13,7 +15,8 @@
 #include "cli/kafka/perf/perf_stats.h"
 #include "cli/kafka/records/console_properties.h"
 #include "cli/shared/old_options.h"
-#include "client/rdkafka/producer.h"
+#include "client/core/errors.h"
+#include "client/producer/producer.h"
 #include "common/clock.h"
 #include "common/status.h"
 #include "common/text/text_file.h"
@@ -165,6 +168,19 @@ absl::StatusOr<client::Properties> ProducerPerfProperties(const Options& options
   return properties;
 }
 
+// Eight random letters, from a step of the SplitMix64 generator.
+uint64_t NextLetters(uint64_t& state) {
+  uint64_t bits = state += 0x9e37'79b9'7f4a'7c15;
+  bits = (bits ^ (bits >> 30)) * 0xbf58'476d'1ce4'e5b9;
+  bits = (bits ^ (bits >> 27)) * 0x94d0'49bb'1331'11eb;
+  bits ^= bits >> 31;
+  // Each byte b becomes 'A' + b * 26 / 256. A product needs 16 bits, so there are two halves.
+  constexpr uint64_t kEvenBytes = 0x00ff'00ff'00ff'00ff;
+  const uint64_t even = ((bits & kEvenBytes) * 26 >> 8) & kEvenBytes;
+  const uint64_t odd = (((bits >> 8) & kEvenBytes) * 26) & ~kEvenBytes;
+  return (even | odd) + 'A' * uint64_t{0x0101'0101'0101'0101};
+}
+
 // Generates the keys and values. The same seed gives the same records.
 class Payload {
  public:
@@ -188,8 +204,8 @@ class Payload {
   }
 
   // The record's key and value are valid until the next call.
-  rdkafka::Record Next(int64_t number) {
-    rdkafka::Record record;
+  client::Record Next(int64_t number) {
+    client::Record record;
     if (keys_ > 0) {
       const auto count = static_cast<uint64_t>(keys_);
       key_ = std::to_string((is_key_random_ ? random_() : static_cast<uint64_t>(number)) % count);
@@ -218,14 +234,16 @@ class Payload {
     }
   }
 
-  // Fills value_ with the letters A to Z. Each random number yields eight letters.
+  // Fills value_ with the letters A to Z. random_ is too slow to supply every byte.
   void Fill() {
-    uint64_t bits = 0;
-    for (size_t i = 0; i < value_.size(); ++i) {
-      if (i % 8 == 0) bits = random_();
-      value_[i] = static_cast<char>('A' + (bits & 0xff) % 26);
-      bits >>= 8;
+    uint64_t state = random_();
+    std::span<char> rest = value_;
+    for (; rest.size() >= sizeof(uint64_t); rest = rest.subspan(sizeof(uint64_t))) {
+      const uint64_t letters = NextLetters(state);
+      std::memcpy(rest.data(), &letters, sizeof(letters));
     }
+    const uint64_t letters = NextLetters(state);
+    std::memcpy(rest.data(), &letters, rest.size());
   }
 
   std::mt19937_64 random_;
@@ -237,6 +255,10 @@ class Payload {
   bool is_key_random_ = false;
 };
 
+int64_t MillisecondsOf(MonoTime time) {
+  return std::chrono::duration_cast<milliseconds>(time.time_since_epoch()).count();
+}
+
 // Collects and prints the statistics of the delivery reports.
 class Report {
  public:
@@ -245,7 +267,7 @@ class Report {
         records_(*options.Number("num-records")),
         warmup_(options.Number("warmup-records").value_or(0)),
         interval_ms_(options.Number("reporting-interval").value_or(5000)),
-        all_(records_, interval_ms_, false, SystemClock().WallMs()) {
+        all_(records_, interval_ms_, false, MillisecondsOf(SystemClock().Mono())) {
     if (warmup_ > 0) {
       invocation.out << fmt::format(
           "Warmup first {} records. Steady state results will print after the complete test "
@@ -254,14 +276,17 @@ class Report {
     }
   }
 
-  void Add(const rdkafka::Delivery& delivery) {
+  void Add(const producer::Delivery& delivery) {
     if (!delivery.status.ok()) {
-      const std::string text = ErrorText(delivery.status);
-      if (++failures_[text] == 1) LogError(invocation_, delivery.status);
+      Failure& failure = failures_[client::CodeOf(delivery.status)];
+      if (++failure.count > 1) return;
+      failure.first = delivery.status;
+      LogError(invocation_, delivery.status);
       return;
     }
-    const int64_t now = SystemClock().WallMs();
-    const int64_t latency = std::chrono::duration_cast<milliseconds>(delivery.latency).count();
+    const int64_t now = MillisecondsOf(delivery.reported);
+    const int64_t latency =
+        std::chrono::duration_cast<milliseconds>(delivery.reported - delivery.sent).count();
     const size_t bytes = delivery.value_bytes.value_or(0);
     if (warmup_ > 0 && !steady_ && ++delivered_ > warmup_) {
       steady_.emplace(records_ - warmup_, interval_ms_, true, now);
@@ -272,14 +297,21 @@ class Report {
   }
 
   void PrintTotal() {
-    Print(all_.Total(SystemClock().WallMs()));
-    if (steady_) Print(steady_->Total(SystemClock().WallMs()));
-    for (const auto& [text, count] : failures_) {
-      LogWarning(invocation_, fmt::format("{} records were not delivered: {}", count, text));
+    const int64_t now = MillisecondsOf(SystemClock().Mono());
+    Print(all_.Total(now));
+    if (steady_) Print(steady_->Total(now));
+    for (const auto& [code, failure] : failures_) {
+      LogWarning(invocation_, fmt::format("{} records were not delivered: {}", failure.count,
+                                          ErrorText(failure.first)));
     }
   }
 
  private:
+  struct Failure {
+    absl::Status first;  // The messages of one error code may differ from record to record.
+    int64_t count = 0;
+  };
+
   void Print(const std::string& text) {
     if (!text.empty()) invocation_.out << text << std::flush;
   }
@@ -291,12 +323,12 @@ class Report {
   ProducerStats all_;
   std::optional<ProducerStats> steady_;
   int64_t delivered_ = 0;
-  std::map<std::string, int64_t> failures_;
+  std::map<kafka::ErrorCode, Failure> failures_;
 };
 
 // Sends `count` records at no more than `throughput` per second. Uses transactions if `commit_ms`
 // is positive.
-absl::Status SendAll(rdkafka::Producer& producer, Payload& payload, int64_t count,
+absl::Status SendAll(producer::Producer& producer, Payload& payload, int64_t count,
                      double throughput, int64_t commit_ms) {
   using std::chrono::steady_clock;
   const auto begin = steady_clock::now();
@@ -340,12 +372,12 @@ absl::StatusOr<int> MeasureProducer(Invocation& invocation, const Options& optio
   ASSIGN_OR_RETURN(Payload payload, Payload::Make(options, invocation.out));
   ASSIGN_OR_RETURN(const client::Properties properties, ProducerPerfProperties(options));
   Report report(invocation, options);
-  rdkafka::Producer::Events events;
+  producer::Producer::Events events;
   events.warn = [&](std::string_view line) { LogWarning(invocation, line); };
-  events.delivered = [&](const rdkafka::Delivery& delivery) { report.Add(delivery); };
+  events.delivered = [&](const producer::Delivery& delivery) { report.Add(delivery); };
   ASSIGN_OR_RETURN(
-      const std::unique_ptr<rdkafka::Producer> producer,
-      rdkafka::Producer::Make(properties, *options.Text("topic"), invocation.network, events));
+      const std::unique_ptr<producer::Producer> producer,
+      producer::Producer::Make(properties, *options.Text("topic"), invocation.network, events));
   const int64_t commit_ms = properties.contains("transactional.id")
                                 ? options.Number("transaction-duration-ms").value_or(3000)
                                 : 0;

@@ -275,7 +275,7 @@ class VerifiableConsumer {
   // Adds the available records to `ranges`. Records read before an error are still added.
   absl::Status Read(std::map<int32_t, Range>& ranges) {
     for (int32_t count = 0; count < settings_.poll_records_max && records_left_ > 0; ++count) {
-      ASSIGN_OR_RETURN(const rdkafka::Record* const record,
+      ASSIGN_OR_RETURN(const client::Record* const record,
                        reader_->Poll(count == 0 ? kPollTimeout : client::milliseconds(0)));
       if (record == nullptr) break;
       --records_left_;

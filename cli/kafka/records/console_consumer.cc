@@ -125,7 +125,7 @@ absl::Status Subscribe(const Options& options, int64_t offset, rdkafka::Consumer
 // A record that cannot be formatted causes kDataLoss, unless --skip-message-on-error is given.
 absl::Status Print(Invocation& invocation, const Options& options, Formatter& formatter,
                    RecordPrinter& printer) {
-  return printer.Run([&](const rdkafka::Record& record, std::string& out) {
+  return printer.Run([&](const client::Record& record, std::string& out) {
     const absl::Status status = formatter.Write(record, out);
     if (status.ok()) return status;
     if (!options.Has("skip-message-on-error")) return absl::DataLossError(status.message());

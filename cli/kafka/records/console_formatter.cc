@@ -45,7 +45,7 @@ class DefaultFormatter final : public Formatter {
     }
   }
 
-  absl::Status Write(const rdkafka::Record& record, std::string& out) override {
+  absl::Status Write(const client::Record& record, std::string& out) override {
     // key.separator goes between the columns, and line.separator after the last one.
     std::vector<std::string> columns;
     if (timestamp_) columns.push_back(Timestamp(record));
@@ -82,13 +82,13 @@ class DefaultFormatter final : public Formatter {
   static const Property<std::string> kTexts[4];
   static const Property<Deserializer> kDeserializers[3];
 
-  static std::string Timestamp(const rdkafka::Record& record) {
+  static std::string Timestamp(const client::Record& record) {
     switch (record.timestamp_type) {
-      case rdkafka::Record::TimestampType::kCreateTime:
+      case client::Record::TimestampType::kCreateTime:
         return fmt::format("CreateTime:{}", record.timestamp_ms);
-      case rdkafka::Record::TimestampType::kLogAppendTime:
+      case client::Record::TimestampType::kLogAppendTime:
         return fmt::format("LogAppendTime:{}", record.timestamp_ms);
-      case rdkafka::Record::TimestampType::kNone:
+      case client::Record::TimestampType::kNone:
         break;
     }
     return "NO_TIMESTAMP";
@@ -101,10 +101,10 @@ class DefaultFormatter final : public Formatter {
     return deserializer == nullptr ? std::string(text) : deserializer(text);
   }
 
-  absl::StatusOr<std::string> Headers(const std::vector<rdkafka::Header>& headers) const {
+  absl::StatusOr<std::string> Headers(const std::vector<client::Header>& headers) const {
     if (headers.empty()) return "NO_HEADERS";
     std::string all;
-    for (const rdkafka::Header& header : headers) {
+    for (const client::Header& header : headers) {
       ASSIGN_OR_RETURN(const std::string value, Text(header.value, headers_deserializer_));
       if (!all.empty()) all += headers_separator_;
       all += fmt::format("{}:{}", header.key, value);
@@ -153,7 +153,7 @@ const DefaultFormatter::Property<Deserializer> DefaultFormatter::kDeserializers[
 
 class NoOpFormatter final : public Formatter {
  public:
-  absl::Status Write(const rdkafka::Record&, std::string&) override { return absl::OkStatus(); }
+  absl::Status Write(const client::Record&, std::string&) override { return absl::OkStatus(); }
 };
 
 }  // namespace

@@ -9,8 +9,8 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
+#include "client/core/record.h"
 #include "client/core/settings.h"
-#include "client/rdkafka/record.h"
 
 namespace garam::cli {
 
@@ -25,7 +25,7 @@ class Formatter {
   virtual ~Formatter() = default;
 
   // Appends the record's text to `out`. An error affects only this record.
-  virtual absl::Status Write(const rdkafka::Record& record, std::string& out) = 0;
+  virtual absl::Status Write(const client::Record& record, std::string& out) = 0;
 };
 
 }  // namespace garam::cli

@@ -27,7 +27,7 @@ struct InternalRecord {
 };
 
 template <class Key, class Value>
-absl::StatusOr<InternalRecord<Key, Value>> DecodeInternal(const rdkafka::Record& record) {
+absl::StatusOr<InternalRecord<Key, Value>> DecodeInternal(const client::Record& record) {
   InternalRecord<Key, Value> decoded;
   kafka::Reader key(Bytes::Copy(*record.key));
   decoded.type = key.Int<int16_t>("type");
@@ -49,7 +49,7 @@ std::string TransactionStatusName(int8_t status) {
 
 // As in Kafka, no line separator follows the object.
 template <class Key, class Value>
-absl::Status WriteInternalJson(const rdkafka::Record& record, std::string& out) {
+absl::Status WriteInternalJson(const client::Record& record, std::string& out) {
   ASSIGN_OR_RETURN(const auto decoded, (DecodeInternal<Key, Value>(record)));
   boost::json::object json;
   json["key"] = {{"type", decoded.type}, {"data", kafka::record_json::ToJson(decoded.key, 0)}};
@@ -125,7 +125,7 @@ std::string LegacyValue(const kafka::TransactionLogKey& key,
 }
 
 template <class Key, class Value>
-absl::Status WriteInternalText(const rdkafka::Record& record, std::string& out) {
+absl::Status WriteInternalText(const client::Record& record, std::string& out) {
   ASSIGN_OR_RETURN(const auto decoded, (DecodeInternal<Key, Value>(record)));
   out += fmt::format("{}::{}\n", LegacyKey(decoded.key),
                      decoded.value ? LegacyValue(decoded.key, *decoded.value) : "NULL");
@@ -134,7 +134,7 @@ absl::Status WriteInternalText(const rdkafka::Record& record, std::string& out) 
 
 struct InternalType {
   int16_t type;
-  absl::Status (*write)(const rdkafka::Record& record, std::string& out);
+  absl::Status (*write)(const client::Record& record, std::string& out);
 };
 
 template <class Key, class Value>
@@ -194,7 +194,7 @@ class InternalTopicFormatter final : public Formatter {
  public:
   explicit InternalTopicFormatter(std::span<const InternalType> types) : types_(types) {}
 
-  absl::Status Write(const rdkafka::Record& record, std::string& out) override {
+  absl::Status Write(const client::Record& record, std::string& out) override {
     const absl::Status status = record.key ? WriteByType(record, out) : absl::OkStatus();
     if (status.ok()) return status;
     return absl::InvalidArgumentError(fmt::format("Could not read record at offset {} of {}-{}: {}",
@@ -203,7 +203,7 @@ class InternalTopicFormatter final : public Formatter {
   }
 
  private:
-  absl::Status WriteByType(const rdkafka::Record& record, std::string& out) const {
+  absl::Status WriteByType(const client::Record& record, std::string& out) const {
     if (record.key->size() < sizeof(int16_t)) {
       return absl::InvalidArgumentError("the key is too short to have a type");
     }

@@ -10,7 +10,7 @@
 #include "cli/kafka/records/console_properties.h"
 #include "cli/shared/flush_on_signal.h"
 #include "cli/shared/record_lines.h"
-#include "client/rdkafka/producer.h"
+#include "client/producer/producer.h"
 #include "common/status.h"
 
 namespace garam::cli {
@@ -145,7 +145,7 @@ std::string SizeText(const std::optional<size_t>& bytes) {
 }
 
 void LogFailure(Invocation& invocation, const std::string& topic,
-                const rdkafka::Delivery& delivery) {
+                const producer::Delivery& delivery) {
   LogError(invocation, absl::UnknownError(fmt::format(
                            "Error when sending message to topic {} with key: {}, value: {} with "
                            "error:\n{}",
@@ -154,8 +154,8 @@ void LogFailure(Invocation& invocation, const std::string& topic,
 }
 
 // Sends each input line. Flushes the records already sent even if a later line fails.
-absl::Status SendLines(Invocation& invocation, LineParser& parser, rdkafka::Producer& producer,
-                       const std::function<absl::Status(const rdkafka::Record&)>& send) {
+absl::Status SendLines(Invocation& invocation, LineParser& parser, producer::Producer& producer,
+                       const std::function<absl::Status(const client::Record&)>& send) {
   const bool prompts = isatty(STDIN_FILENO) != 0 && isatty(STDOUT_FILENO) != 0;
   LineSplitter lines(invocation.in);
   std::string line;
@@ -163,7 +163,7 @@ absl::Status SendLines(Invocation& invocation, LineParser& parser, rdkafka::Prod
   while (status.ok()) {
     if (prompts) invocation.out << ">" << std::flush;
     if (!lines.Next(line)) break;
-    const absl::StatusOr<rdkafka::Record> record = parser.Parse(line);
+    const absl::StatusOr<client::Record> record = parser.Parse(line);
     status = record.ok() ? send(*record) : record.status();
   }
   producer.Flush();
@@ -177,14 +177,14 @@ absl::StatusOr<int> Produce(Invocation& invocation, const Options& options) {
   const std::string topic = *options.Text("topic");
   const bool is_sync = options.Has("sync");
 
-  std::unique_ptr<rdkafka::Producer> producer;
+  std::unique_ptr<producer::Producer> producer;
   FlushOnSignal signal([&](size_t lost) {
     if (lost > 0) LogWarning(invocation, fmt::format("{} records were not delivered.", lost));
   });
   absl::Status failed;  // With --sync the first error ends the command.
-  rdkafka::Producer::Events events;
+  producer::Producer::Events events;
   events.warn = [&](std::string_view line) { LogWarning(invocation, line); };
-  events.delivered = [&](const rdkafka::Delivery& delivery) {
+  events.delivered = [&](const producer::Delivery& delivery) {
     if (delivery.status.ok()) return;
     if (is_sync) {
       failed = delivery.status;
@@ -193,9 +193,9 @@ absl::StatusOr<int> Produce(Invocation& invocation, const Options& options) {
     }
   };
   ASSIGN_OR_RETURN(producer,
-                   rdkafka::Producer::Make(properties, topic, invocation.network, events));
+                   producer::Producer::Make(properties, topic, invocation.network, events));
   signal.Watch(*producer);
-  const auto send = [&](const rdkafka::Record& record) {
+  const auto send = [&](const client::Record& record) {
     signal.Send(record);
     if (is_sync) producer->Flush();
     return failed.ok() ? absl::OkStatus() : absl::UnknownError(ErrorText(failed));

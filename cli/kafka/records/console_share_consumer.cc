@@ -59,18 +59,18 @@ absl::Status CheckConsoleShareOptions(const Options& options, std::ostream& out)
   return CheckRenamedConsoleOptions(options, kConsoleShareConfig, out);
 }
 
-rdkafka::Record RecordToFormat(const client::ShareDelivery& delivery,
-                               const client::ShareRecord& shared) {
-  using TimestampType = rdkafka::Record::TimestampType;
-  rdkafka::Record record{.topic = delivery.topic,
-                         .partition = delivery.id.partition,
-                         .offset = shared.offset,
-                         .timestamp_type = shared.batch.log_append_time()
-                                               ? TimestampType::kLogAppendTime
-                                               : TimestampType::kCreateTime,
-                         .timestamp_ms = TimestampOf(shared.batch, shared.fields),
-                         .value = shared.fields.value,
-                         .delivery_count = shared.delivery_count};
+client::Record RecordToFormat(const client::ShareDelivery& delivery,
+                              const client::ShareRecord& shared) {
+  using TimestampType = client::Record::TimestampType;
+  client::Record record{.topic = delivery.topic,
+                        .partition = delivery.id.partition,
+                        .offset = shared.offset,
+                        .timestamp_type = shared.batch.log_append_time()
+                                              ? TimestampType::kLogAppendTime
+                                              : TimestampType::kCreateTime,
+                        .timestamp_ms = TimestampOf(shared.batch, shared.fields),
+                        .value = shared.fields.value,
+                        .delivery_count = shared.delivery_count};
   if (shared.fields.has_key) record.key = shared.fields.key;
   for (const auto& [name, value] : shared.Headers()) record.headers.push_back({name, value});
   return record;

@@ -1,10 +1,12 @@
 """`garam produce` and `garam consume` as a new user runs them."""
+import itertools
 import json
 import os
 import pty
 import re
 import signal
 import subprocess
+import time
 
 import pytest
 
@@ -218,6 +220,17 @@ def test_an_endless_input_ends_at_ctrl_c_with_its_count(healthy):
     assert (producer.returncode, err) == (130, b"")
     last = consumed(healthy, "endless", "--last", 1)
     assert out.decode() == f"Wrote {last[0]['offset'] + 1} records to endless.\n"
+
+
+def test_a_consumer_does_not_pause_after_its_queue_was_full(healthy):
+    """librdkafka queues 100,000 records, and left to itself stops fetching for a second whenever it has as many."""
+    healthy.create_topic("backlog", 1)
+    count = 1_000_000
+    garam(healthy, "produce", "backlog", data=b"x\n" * count)
+    with start(healthy.bootstrap(), "consume", "backlog", "--end") as consumer:
+        reads = [(time.monotonic(), len(data)) for data in iter(consumer.stdout.read1, b"")]
+    assert sum(size for _, size in reads) == 2 * count
+    assert max(later - earlier for (earlier, _), (later, _) in itertools.pairwise(reads)) < 0.6 * PATIENCE
 
 
 def test_a_closed_pipe_stops_an_idle_consumer(healthy):

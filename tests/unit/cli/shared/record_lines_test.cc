@@ -11,8 +11,8 @@
 namespace garam::cli {
 namespace {
 
-using rdkafka::Header;
-using rdkafka::Record;
+using client::Header;
+using client::Record;
 using testing::ElementsAre;
 using testing::IsEmpty;
 
@@ -28,6 +28,14 @@ TEST(LineSplitter, AcceptsEveryLineEnding) {
   EXPECT_THAT(Split("a\nb\r\nc\rd"), ElementsAre("a", "b", "c", "d"));
   EXPECT_THAT(Split("\n\r\n\r\r\n"), ElementsAre("", "", "", ""));
   EXPECT_THAT(Split(""), IsEmpty());
+}
+
+TEST(LineSplitter, ALineOrItsEndingMaySpanTwoReads) {
+  for (size_t bytes = 8189; bytes <= 8193; ++bytes) {
+    const std::string line(bytes, 'x');
+    EXPECT_THAT(Split(line + "\r\nb\r\n"), ElementsAre(line, "b"));
+    EXPECT_THAT(Split(line + "\r\n"), ElementsAre(line));
+  }
 }
 
 TEST(LineSplitter, KeepsAllOtherBytes) {

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "client/core/errors.h"
+#include "client/producer/producer.h"
 #include "client/rdkafka/consumer.h"
 #include "client/rdkafka/producer.h"
 #include "security/tls/authority.h"
@@ -45,6 +46,8 @@ TEST(RecordsSecurity, ProducersAndConsumersFailAtOnceWithoutALogin) {
   network.mechanisms = {"PLAIN"};
   const client::Properties properties = {{"bootstrap.servers", "b1:9092"}};
   EXPECT_TRUE(client::IsAuthenticationError(Producer::Make(properties, "a", network, {}).status()));
+  EXPECT_TRUE(client::IsAuthenticationError(
+      producer::Producer::Make(properties, "a", network, {}).status()));
   EXPECT_TRUE(client::IsAuthenticationError(Consumer::Make(properties, network, {}).status()));
 }
 

@@ -12,13 +12,13 @@ using testing::HasSubstr;
 using testing::StartsWith;
 
 TEST(RecordJson, RoundTrips) {
-  rdkafka::Record record{.topic = "orders",
-                         .partition = 2,
-                         .offset = 7,
-                         .timestamp_ms = 1'700'000'000'000,
-                         .key = "열쇠",
-                         .value = "\xff\x01",
-                         .headers = {{"h", "v"}, {"none", std::nullopt}}};
+  client::Record record{.topic = "orders",
+                        .partition = 2,
+                        .offset = 7,
+                        .timestamp_ms = 1'700'000'000'000,
+                        .key = "열쇠",
+                        .value = "\xff\x01",
+                        .headers = {{"h", "v"}, {"none", std::nullopt}}};
   const std::string line = boost::json::serialize(ToJson(record));
   EXPECT_EQ(line, R"({"topic":"orders","partition":2,"offset":7,"timestamp":1700000000000,)"
                   R"("key":"열쇠","value":{"base64":"/wE="},)"
@@ -32,7 +32,7 @@ TEST(RecordJson, RoundTrips) {
 }
 
 TEST(RecordJson, KeepsAHeaderKeyThatIsNotUtf8) {
-  rdkafka::Record record;
+  client::Record record;
   record.headers = {{"\xC1\xD6", "v"}};
   const auto parsed = ParsedRecord::Parse(boost::json::serialize(ToJson(record)));
   ASSERT_TRUE(parsed.ok()) << parsed.status();

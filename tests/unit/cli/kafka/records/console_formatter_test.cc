@@ -11,7 +11,7 @@
 namespace garam::cli {
 namespace {
 
-using rdkafka::Record;
+using client::Record;
 using std::string_literals::operator""s;
 using testing::ElementsAre;
 using testing::HasSubstr;

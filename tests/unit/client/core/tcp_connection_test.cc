@@ -5,6 +5,7 @@
 
 #include "client/core/errors.h"
 #include "client/core/secure_connection.h"
+#include "client/core/tcp_connection.h"
 #include "common/endian.h"
 #include "common/status.h"
 #include "common/testing/status_matchers.h"
@@ -97,6 +98,23 @@ TEST_F(TlsClientTest, ReportsThatTheBrokerRequiresACertificate) {
   client_auth_ = tls::ClientAuth::kRequired;
   const absl::Status status = Echo("127.0.0.1", {}).status();
   EXPECT_TRUE(IsAuthenticationError(status)) << status;
+}
+
+TEST(TcpConnectionTest, EventsEndItsWaitsAndKeepAPartialResponse) {
+  const LoopbackListener listener;
+  const auto cancel = Event::Make().value();
+  const auto wake = Event::Make().value();
+  const Time deadline = TcpNetwork().Now() + std::chrono::minutes(1);
+  const auto connection =
+      TcpConnection::Open({"127.0.0.1", listener.port()}, deadline, cancel.get()).value();
+  tls::SocketStream server(listener.Accept());
+  ASSERT_THAT(server.WriteAll({"\0\0\0\4bo", 6}, deadline), IsOk());
+  wake->Set();
+  EXPECT_FALSE(connection->Receive(Time::max(), wake.get()).value().has_value());
+  ASSERT_THAT(server.WriteAll("dy", deadline), IsOk());
+  EXPECT_EQ(connection->Receive(deadline, wake.get()).value().value_or(Bytes()).view(), "body");
+  cancel->Set();
+  EXPECT_TRUE(absl::IsCancelled(connection->Receive(deadline).status()));
 }
 
 }  // namespace

@@ -1,5 +1,6 @@
-// Finds out why a producer's records are not acknowledged. librdkafka retries NOT_ENOUGH_REPLICAS
-// silently, reports only the final timeout, and does not read the broker's error message.
+// Finds out why a producer's records are not acknowledged. A response with NOT_ENOUGH_REPLICAS does
+// not name the brokers that are down, and a cluster without a majority may not even issue the
+// producer ID that the first request needs.
 #pragma once
 
 #include <atomic>
@@ -15,7 +16,7 @@
 #include "client/core/client.h"
 #include "common/mutex.h"
 
-namespace garam::rdkafka {
+namespace garam::producer {
 
 struct Rejections {
   // The partitions that reject writes, each with NOT_ENOUGH_REPLICAS and its cause.
@@ -66,4 +67,4 @@ class RejectionWatch {
   std::thread thread_;
 };
 
-}  // namespace garam::rdkafka
+}  // namespace garam::producer

@@ -1,11 +1,11 @@
-#include "client/rdkafka/rejections.h"
+#include "client/producer/rejections.h"
 
 #include <gmock/gmock.h>
 
 #include "proto/kafka/describe_configs.h"
 #include "tests/unit/client/core/fake_network.h"
 
-namespace garam::rdkafka {
+namespace garam::producer {
 namespace {
 
 // Topic t has min.insync.replicas=2 and three partitions, each with one of three replicas in sync.
@@ -62,4 +62,4 @@ TEST_F(RejectionsTest, MinInSyncReplicasAppliesToPartitionsThatHaveALeader) {
 }
 
 }  // namespace
-}  // namespace garam::rdkafka
+}  // namespace garam::producer

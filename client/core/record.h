@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-namespace garam::rdkafka {
+namespace garam::client {
 
 struct Header {
   std::string_view key;
@@ -30,4 +30,4 @@ struct Record {
   std::optional<int16_t> delivery_count{};  // Only in a share group.
 };
 
-}  // namespace garam::rdkafka
+}  // namespace garam::client

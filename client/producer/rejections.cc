@@ -1,4 +1,4 @@
-#include "client/rdkafka/rejections.h"
+#include "client/producer/rejections.h"
 
 #include <fmt/format.h>
 
@@ -12,7 +12,7 @@
 #include "common/status.h"
 #include "common/text/numbers.h"
 
-namespace garam::rdkafka {
+namespace garam::producer {
 namespace {
 
 constexpr std::chrono::seconds kRejectionCheckInterval{1};
@@ -113,7 +113,7 @@ void RejectionWatch::Check() {
   if (waiting_checks_ == 0) found_ = {};
   if (waiting_checks_ == 0 || (!is_stalled && waiting_checks_ % kChecksPerBusySearch != 0)) return;
   lock.Unlock();
-  // librdkafka itself warns about brokers that do not respond.
+  // The producer itself warns about brokers that do not respond.
   Rejections rejections = options_.find().value_or(Rejections());
   const std::string warning = FirstRejection(rejections);
   lock.Lock();
@@ -125,4 +125,4 @@ void RejectionWatch::Check() {
   if (is_new) options_.warn(warning + ". Retrying.");
 }
 
-}  // namespace garam::rdkafka
+}  // namespace garam::producer

@@ -1,0 +1,165 @@
+#include "client/producer/cluster_requests.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "client/requests/topics.h"
+#include "common/status.h"
+#include "proto/kafka/add_partitions_to_txn.h"
+#include "proto/kafka/end_txn.h"
+#include "proto/kafka/init_producer_id.h"
+
+namespace garam::producer {
+namespace {
+
+using client::Target;
+
+// Short, so that a paused broker does not delay a failover. Each timeout doubles it.
+constexpr Millis kFirstLookupTimeout{2000};
+// A coordinator rejects a transaction until it has ended the previous one, which takes
+// milliseconds.
+constexpr Millis kFirstTransactionBackoff{10};
+
+// Appends the addresses that are not listed yet.
+void AddAddresses(std::vector<client::Endpoint>& addresses,
+                  const kafka::MetadataResponse& cluster) {
+  for (const auto& broker : cluster.brokers) {
+    client::Endpoint address{broker.host, static_cast<uint16_t>(broker.port)};
+    if (std::ranges::count(addresses, address) == 0) addresses.push_back(std::move(address));
+  }
+}
+
+absl::StatusOr<ProducerStamp> InitProducerId(client::Client& client, const Settings& settings) {
+  kafka::InitProducerIdRequest request;
+  request.transactional_id.reset();
+  if (settings.is_transactional()) request.transactional_id = settings.transactional_id;
+  request.transaction_timeout_ms =
+      static_cast<int32_t>(std::chrono::ceil<Millis>(settings.transaction_timeout).count());
+  const Target target =
+      settings.is_transactional() ? Target::Transaction(settings.transactional_id) : Target::Any();
+  ASSIGN_OR_RETURN(const auto response,
+                   client.Send<kafka::InitProducerIdResponse>(target, request));
+  if (response.producer_id < 0) return client::IncompleteResponse();
+  return ProducerStamp{response.producer_id, response.producer_epoch};
+}
+
+// The error that caused the others.
+absl::Status CauseOf(const kafka::AddPartitionsToTxnResponse& response) {
+  absl::Status consequence;
+  for (const auto& topic : response.results_by_topic_v3_and_below) {
+    for (const auto& each : topic.results_by_partition) {
+      const absl::Status status = client::KafkaError(each.partition_error_code);
+      if (each.partition_error_code != kafka::ErrorCode::kOperationNotAttempted) {
+        RETURN_IF_ERROR(status);
+      }
+      consequence.Update(status);
+    }
+  }
+  return consequence;
+}
+
+}  // namespace
+
+ClusterLookups::ClusterLookups(const Settings& settings, client::Network& network,
+                               client::Client::Warn warn)
+    : settings_(settings),
+      network_(network),
+      warn_(std::move(warn)),
+      addresses_(settings.client.bootstrap),
+      timeout_(kFirstLookupTimeout) {}
+
+client::Client& ClusterLookups::Connect() {
+  attempt_began_ = network_.Now();
+  has_warned_ = false;
+  if (client_) return *client_;
+  client::ClientSettings once = settings_.client;
+  once.bootstrap = addresses_;
+  // With a backoff as long as the timeout, the client does not retry.
+  once.request_timeout = once.api_timeout = once.retry_backoff = timeout_;
+  return client_.emplace(std::move(once), network_, [this](std::string_view line) {
+    has_warned_ = true;
+    if (!has_response_) warn_(line);
+  });
+}
+
+void ClusterLookups::OnAttempt(const absl::Status& status) {
+  if (client::CodeOf(status) != kafka::ErrorCode::kRequestTimedOut) {
+    has_response_ = true;
+    return;
+  }
+  if (network_.Now() - attempt_began_ >= timeout_) {
+    timeout_ = std::max(timeout_, std::min(2 * timeout_, settings_.client.request_timeout));
+  } else if (!has_response_ && !has_warned_) {
+    warn_(fmt::format(
+        "Bootstrap broker {} disconnected. Check that it is a listener of a broker, and that "
+        "security.protocol matches it.",
+        addresses_.front().ToString()));
+  }
+  SwitchBroker();
+}
+
+void ClusterLookups::SwitchBroker() {
+  std::ranges::rotate(addresses_, addresses_.begin() + 1);
+  client_.reset();
+}
+
+absl::StatusOr<kafka::MetadataResponse> ClusterLookups::Metadata() {
+  auto metadata = client::LookUpTopic(Connect(), settings_.topic, /*may_create=*/true);
+  OnAttempt(metadata.status());
+  if (!metadata.ok()) return metadata;
+  // Forget the brokers that have left, and keep the order of the others.
+  std::vector<client::Endpoint> current = settings_.client.bootstrap;
+  AddAddresses(current, *metadata);
+  std::erase_if(addresses_,
+                [&](const auto& each) { return std::ranges::count(current, each) == 0; });
+  AddAddresses(addresses_, *metadata);
+  return metadata;
+}
+
+absl::StatusOr<ProducerStamp> ClusterLookups::NewProducerId() {
+  absl::StatusOr<ProducerStamp> producer = InitProducerId(Connect(), settings_);
+  if (!producer.ok()) {
+    OnAttempt(producer.status());
+    if (client_) SwitchBroker();  // This broker may be cut off from the controller.
+  }
+  return producer;
+}
+
+absl::StatusOr<ProducerStamp> TransactionCoordinator::Initialize() {
+  if (producer_.id >= 0) return producer_;
+  client::ClientSettings retrying = settings_.client;
+  retrying.api_timeout = std::max(std::chrono::ceil<Millis>(settings_.transaction_timeout),
+                                  settings_.client.request_timeout);
+  retrying.retry_backoff = kFirstTransactionBackoff;
+  retrying.retry_backoff_max = std::max(retrying.retry_backoff_max, kFirstTransactionBackoff);
+  const auto silent = [](std::string_view) {};  // ClusterLookups warns about the same brokers.
+  ASSIGN_OR_RETURN(const auto cluster, client::Client(retrying, network_, silent).Cluster());
+  AddAddresses(retrying.bootstrap, cluster);
+  client_.emplace(std::move(retrying), network_, silent);
+  ASSIGN_OR_RETURN(producer_, InitProducerId(*client_, settings_));
+  return producer_;
+}
+
+absl::Status TransactionCoordinator::AddPartitions(const std::vector<int32_t>& partitions) {
+  kafka::AddPartitionsToTxnRequest request;
+  request.v3_and_below_transactional_id = settings_.transactional_id;
+  request.v3_and_below_producer_id = producer_.id;
+  request.v3_and_below_producer_epoch = producer_.epoch;
+  request.v3_and_below_topics.push_back({settings_.topic, partitions});
+  const Target coordinator = Target::Transaction(settings_.transactional_id);
+  return client_->Send<kafka::AddPartitionsToTxnResponse>(coordinator, request, CauseOf).status();
+}
+
+absl::Status TransactionCoordinator::End(bool commits) {
+  kafka::EndTxnRequest request;
+  request.transactional_id = settings_.transactional_id;
+  request.producer_id = producer_.id;
+  request.producer_epoch = producer_.epoch;
+  request.committed = commits;
+  const Target coordinator = Target::Transaction(settings_.transactional_id);
+  return client_->Send<kafka::EndTxnResponse>(coordinator, request).status();
+}
+
+}  // namespace garam::producer

@@ -1,0 +1,98 @@
+#include "client/producer/settings.h"
+
+#include <gmock/gmock.h>
+
+#include "tests/unit/client/core/fake_network.h"
+
+namespace garam::producer {
+namespace {
+
+using testing::HasSubstr;
+
+absl::StatusOr<Settings> ReadWithBroker(client::Properties properties) {
+  client::FakeNetwork network(1);
+  properties["bootstrap.servers"] = "b1:9092";
+  return ReadSettings(properties, "t", network);
+}
+
+Settings SettingsWith(const client::Properties& properties) {
+  return ReadWithBroker(properties).value();
+}
+
+std::string SettingsError(const client::Properties& properties) {
+  return std::string(ReadWithBroker(properties).status().message());
+}
+
+TEST(ProducerSettingsTest, HaveTheDefaultsOfKafka) {
+  const Settings settings = SettingsWith({});
+  EXPECT_EQ(settings.batch_bytes, 16'384U);
+  EXPECT_EQ(settings.buffer_bytes, 33'554'432U);
+  EXPECT_EQ(settings.request_bytes_max, 1'048'576U);
+  EXPECT_EQ(settings.in_flight_max, 5U);
+  EXPECT_EQ(settings.linger, Millis(5));
+  EXPECT_EQ(settings.delivery_timeout, Millis(120'000));
+  EXPECT_EQ(settings.acks, -1);
+  EXPECT_TRUE(settings.is_idempotent);
+}
+
+TEST(ProducerSettingsTest, OtherSettingsRuleOutIdempotence) {
+  for (client::Properties without : {client::Properties{{"acks", "1"}},
+                                     {{"retries", "0"}},
+                                     {{"max.in.flight.requests.per.connection", "6"}}}) {
+    EXPECT_FALSE(SettingsWith(without).is_idempotent);
+    without["transactional.id"] = "a";
+    EXPECT_THAT(SettingsError(without), HasSubstr("configuration transactional.id"));
+    without["enable.idempotence"] = "true";
+    EXPECT_THAT(SettingsError(without), HasSubstr("configuration enable.idempotence"));
+  }
+  EXPECT_FALSE(SettingsWith({{"enable.idempotence", "FALSE"}}).is_idempotent);
+  EXPECT_TRUE(SettingsWith({{"acks", " ALL "}}).is_idempotent);
+}
+
+TEST(ProducerSettingsTest, TimesFitEachOther) {
+  EXPECT_EQ(SettingsWith({{"linger.ms", "200000"}}).delivery_timeout, Millis(230'000));
+  EXPECT_EQ(SettingsWith({{"linger.ms", "0.5"}}).linger, Millis(1));
+  EXPECT_EQ(SettingsWith({{"delivery.timeout.ms", "0"}}).delivery_timeout, kForever);
+  EXPECT_EQ(SettingsWith({{"delivery.timeout.ms", "900"}}).client.request_timeout, Millis(900));
+  EXPECT_EQ(SettingsWith({{"reconnect.backoff.ms", "5000"}}).reconnect.After(9), Millis(5000));
+  const Settings transactional = SettingsWith({{"transactional.id", "a"}, {"linger.ms", "90000"}});
+  EXPECT_EQ(transactional.delivery_timeout, Millis(60'000));
+  EXPECT_EQ(transactional.linger, Millis(30'000));
+}
+
+TEST(ProducerSettingsTest, InvalidValuesAreErrors) {
+  for (const auto& [key, value] : client::Properties{{"acks", "2"},
+                                                     {"batch.size", "-1"},
+                                                     {"compression.type", "zip"},
+                                                     {"enable.idempotence", "yes"},
+                                                     {"linger.ms", "nan"},
+                                                     {"partitioner.class", "a.B"},
+                                                     {"retries", ""}}) {
+    EXPECT_THAT(SettingsError({{key, value}}),
+                HasSubstr(fmt::format("Invalid value {} for configuration {}: ", value, key)));
+  }
+}
+
+TEST(ProducerSettingsTest, NameThePartitionerAndTheCompressionLevel) {
+  const auto partitioning = [](const std::string& name) {
+    return SettingsWith({{"partitioner.class", "org.apache.kafka.clients.producer." + name}})
+        .partitioning;
+  };
+  EXPECT_EQ(partitioning("RoundRobinPartitioner"), Partitioning::kRoundRobin);
+  EXPECT_EQ(partitioning("UniformStickyPartitioner "), Partitioning::kIgnoringKeys);
+  EXPECT_EQ(partitioning("internals.DefaultPartitioner"), Partitioning::kByKey);
+  EXPECT_EQ(SettingsWith({{"partitioner.ignore.keys", "true"}}).partitioning,
+            Partitioning::kIgnoringKeys);
+  EXPECT_EQ(
+      SettingsWith({{"compression.type", "zstd"}, {"compression.zstd.level", "-7"}}).compression,
+      (Packing{Compression::kZstd, -7}));
+}
+
+TEST(ProducerSettingsTest, UnknownKeysCauseAWarning) {
+  EXPECT_EQ(UnusedKeysWarning({{"acks", ""}, {"ssl.a", ""}, {"partitioner.a", ""}}), std::nullopt);
+  EXPECT_THAT(UnusedKeysWarning({{"akcs", ""}, {"group.id", ""}}).value_or(""),
+              HasSubstr("'[akcs, group.id]'"));
+}
+
+}  // namespace
+}  // namespace garam::producer
