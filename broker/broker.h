@@ -53,6 +53,10 @@ class Broker {
   // For work that keeps a processor busy, which clients may ask for in any amount: few such jobs of
   // a shard run at once, the others wait in order. Any thread.
   virtual BlockingPool& heavy_pool(size_t shard) = 0;
+  // For work that waits for the disk. Any thread.
+  virtual BlockingPool& disk_pool() = 0;
+  // Whether producers are writing to replicas on this broker. Any thread.
+  virtual bool has_active_producers() { return false; }
 
   // The cluster's metadata as applied here. Any thread.
   virtual std::shared_ptr<const MetadataImage> image() const = 0;

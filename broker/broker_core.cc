@@ -51,6 +51,11 @@ const MetricFamily kAppendSeconds{
      "Time from a leader's append to its commit, sampled for one append at a time per partition",
      "histogram_quantile(0.99, sum by (le) "
      "(rate(garam_raft_append_duration_seconds_bucket[5m])))"}};
+const MetricFamily kBackgroundRate{MetricKind::kGauge,
+                                   {"garam_background_rate_limit_bytes", "bytes",
+                                    "Bytes per second that copies, compaction, scrubbing and "
+                                    "deletion may move now. It falls while they delay producers",
+                                    "garam_background_rate_limit_bytes < 1e8"}};
 const MetricFamily kDiskFree{
     MetricKind::kGauge,
     {"garam_disk_free_bytes", "bytes", "Usable free space on the disk of the data directory",
@@ -219,6 +224,7 @@ void BrokerCore::MakeShards(PeerControl& control, PeerStreams& streams) {
                  streams,
                  control,
                  throttle_,
+                 background_budget_,
                  env_.random.Next(),
                  env_.boot_id,
                  recent / kBatchCacheShare,
@@ -237,7 +243,8 @@ void BrokerCore::MakeShards(PeerControl& control, PeerStreams& streams) {
                  env_.folder.path(),
                  {config_.journal_logs_min, config_.journal_file_bytes},
                  &event_log_,
-                 &compute_pool_}));
+                 &compute_pool_,
+                 config_.rack_aware_reads}));
     shards_.back()->SetProducerExpiration(config_.producer_expiration);
   }
 }
@@ -246,7 +253,7 @@ void BrokerCore::Start(PeerControl& control, PeerStreams& streams) {
   event_log_.Add({.kind = EventKind::kStarted});
   MakeShards(control, streams);
   partitions_ = std::make_unique<PartitionSet>(SetOptions());
-  BackgroundTasks::Env upkeep{{env_.executors, env_.clock, *partitions_},
+  BackgroundTasks::Env upkeep{{env_.executors, env_.clock, *partitions_, shards_[0]->background()},
                               env_.random,
                               cluster_.leaders(),
                               [this] { return live_brokers(); },
@@ -552,6 +559,7 @@ void BrokerCore::AddMetrics(Metrics& own, Metrics& cluster) {
   own.AddSource([this](MetricSink& sink) {
     CollectBrokerMetrics(*this, sink);
     sink.Add(kElections, elections());
+    sink.Add(kBackgroundRate, background_budget_.Rate(env_.clock.Mono()));
     const auto sum = [this](uint64_t (Shard::*count)() const) {
       uint64_t all = 0;
       for (const auto& shard : shards_) all += ((*shard).*count)();

@@ -107,6 +107,10 @@ class BrokerCore final : public Broker {
   size_t shard_count() const override { return env_.executors.size(); }
   Executor& executor(size_t shard) override { return *env_.executors[shard]; }
   BlockingPool& heavy_pool(size_t shard) override { return shards_[shard]->heavy_pool(); }
+  BlockingPool& disk_pool() override { return pool_; }
+  bool has_active_producers() override {
+    return background_budget_.HasRecentWrites(env_.clock.Mono());
+  }
   std::shared_ptr<const MetadataImage> image() const override { return cluster_.image(); }
   std::set<NodeId> live_brokers() const override { return cluster_.live_brokers(); }
   bool is_failing_over() const override { return cluster_.is_failing_over(); }
@@ -171,6 +175,7 @@ class BrokerCore final : public Broker {
   CountedPool::Branch compute_pool_{pool_,
                                     env_.compute_pool != nullptr ? *env_.compute_pool : env_.pool};
   ReplicationThrottle throttle_;
+  BackgroundBudget background_budget_{static_cast<double>(config_.background_bytes_per_second_min)};
   std::vector<std::unique_ptr<Shard>> shards_;
   Cluster cluster_;
   ProducerIds producer_ids_;      // Executor 0.

@@ -1,5 +1,5 @@
 garam_library(garam_common
-  SOURCES *.cc records/ text/ types/
+  SOURCES *.cc background/ records/ text/ types/
   COLD text/config_providers.cc text/java_options.cc text/log_dirs.cc text/variables.cc
   DEPS absl::flat_hash_map absl::status absl::statusor absl::strings absl::hash absl::any_invocable absl::cord
        absl::function_ref fmt::fmt PkgConfig::ISAL Threads::Threads)

@@ -19,6 +19,9 @@ class Executor {
   virtual ~Executor() = default;
   // Runs `task` later, after what was posted before it. Any thread.
   virtual void Post(Task task) = 0;
+  // Runs `task`, a short step of bulk work, when no other task is ready. A busy executor still
+  // gives such steps a share of its time. Own thread only.
+  virtual void PostBackground(Task task) { Post(std::move(task)); }
   // Runs `task` once `when` has come. Only from this executor's own thread.
   virtual TimerId PostAt(MonoTime when, Task task) = 0;
   // Forgets a timer whose task has not begun, be it due; does nothing for another. Own thread only.
@@ -31,6 +34,8 @@ class BlockingPool {
   // Runs `job` on some thread that may block. Jobs of one pool run in no promised order; a job
   // hands its result over by Post on the executor that waits for it. Any thread.
   virtual void Submit(Task job) = 0;
+  // The same for reads, copies and deletions, which must not delay producers' writes and syncs.
+  virtual void SubmitBulk(Task job) { Submit(std::move(job)); }
   // The same for work that nobody waits for: it gives way to everything else on the machine.
   virtual void SubmitBackground(Task job) { Submit(std::move(job)); }
 };

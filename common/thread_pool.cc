@@ -1,14 +1,16 @@
 #include "common/thread_pool.h"
 
 #include <pthread.h>
-#include <sched.h>
 
 #include <utility>
 
 namespace garam {
 
-ThreadPool::ThreadPool(const std::string& name, size_t threads_max, size_t background_threads_max)
-    : normal_{name, threads_max, false}, background_{name + "-bg", background_threads_max, true} {}
+ThreadPool::ThreadPool(const std::string& name, size_t threads_max, size_t background_threads_max,
+                       ThreadPriority priority)
+    : normal_{name, threads_max, priority},
+      bulk_{name + "-blk", threads_max, ThreadPriority::kBulk},
+      background_{name + "-bg", background_threads_max, ThreadPriority::kIdle} {}
 
 ThreadPool::~ThreadPool() { Stop(); }
 
@@ -16,16 +18,21 @@ void ThreadPool::SubmitTo(Lane& lane, Task job) {
   std::unique_lock lock(lane.mutex);
   if (lane.stopped) return;
   lane.jobs.push_back(std::move(job));
-  // A waiting thread may already be meant for an earlier job, hence the comparison with all jobs.
-  if (lane.idle < lane.jobs.size() && lane.threads.size() < lane.threads_max) {
-    lane.threads.emplace_back([&lane] { Run(lane); });
+  if (lane.idle.empty()) {
+    if (lane.threads.size() == lane.threads_max) return;
+    lane.threads.emplace_back(
+        [&lane, &wakeup = lane.wakeups.emplace_back()] { Run(lane, wakeup); });
+    return;
   }
+  std::condition_variable* const wakeup = lane.idle.back();
+  lane.idle.pop_back();
   lock.unlock();  // Otherwise the thread would wake up only to wait for the mutex.
-  lane.work.notify_one();
+  wakeup->notify_one();
 }
 
 void ThreadPool::Stop() {
   Stop(normal_);
+  Stop(bulk_);
   Stop(background_);
 }
 
@@ -35,7 +42,7 @@ void ThreadPool::Stop(Lane& lane) {
     std::lock_guard lock(lane.mutex);
     lane.stopped = true;
     threads.swap(lane.threads);
-    lane.work.notify_all();
+    for (std::condition_variable& wakeup : lane.wakeups) wakeup.notify_one();
   }
   for (std::thread& thread : threads) thread.join();
 }
@@ -52,17 +59,16 @@ Duration ThreadPool::busy_time() {
   return normal_.busy_time;
 }
 
-void ThreadPool::Run(Lane& lane) {
+void ThreadPool::Run(Lane& lane, std::condition_variable& wakeup) {
   pthread_setname_np(pthread_self(), lane.name.c_str());
-  // Linux has a policy for each thread. Nice ones of the normal policy would not do: whoever wakes
-  // waits until their slice is over, for some milliseconds.
-  constexpr sched_param kNone{};
-  if (lane.gives_way) sched_setscheduler(0, SCHED_IDLE, &kNone);
+  SetThreadPriority(lane.priority);
   std::unique_lock lock(lane.mutex);
   while (true) {
-    ++lane.idle;
-    lane.work.wait(lock, [&lane] { return lane.stopped || !lane.jobs.empty(); });
-    --lane.idle;
+    while (!lane.stopped && lane.jobs.empty()) {
+      lane.idle.push_back(&wakeup);
+      wakeup.wait(lock);
+      std::erase(lane.idle, &wakeup);  // The thread may have woken spuriously.
+    }
     if (lane.jobs.empty()) return;
     Task job = std::move(lane.jobs.front());
     lane.jobs.pop_front();

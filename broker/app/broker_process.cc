@@ -100,7 +100,8 @@ std::function<void(Task)> OnItsOwnThread(const std::function<void()>& step) {
 BrokerProcess::BrokerProcess(BrokerConfig config, ProcessEvents& events)
     : config_(std::move(config)),
       events_(events),
-      pool_("garam-io", kPoolThreads + config_.shards * kPoolThreadsPerShard, kCleanerThreadsMax),
+      pool_("garam-io", kPoolThreads + config_.shards * kPoolThreadsPerShard, kCleanerThreadsMax,
+            ThreadPriority::kPrompt),
       compute_pool_("garam-cpu", config_.shards * Shard::kHeavyJobsMax),
       metrics_(config_.metrics_series_max),
       cluster_metrics_(config_.metrics_series_max) {}

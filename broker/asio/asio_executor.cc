@@ -2,15 +2,23 @@
 
 #include <pthread.h>
 
+#include <algorithm>
 #include <boost/asio/post.hpp>
 #include <future>
 #include <optional>
+
+#include "common/thread_priority.h"
 
 namespace garam {
 namespace {
 
 // A burst may grow the queue; more than this many slots are not kept for the next one.
 constexpr size_t kSlotsKept = 16 * 1024;
+
+// Background tasks that have waited this long run even if other tasks are ready. They then run for
+// as long as they have waited, up to the maximum.
+constexpr Duration kBackgroundWaitMax = Millis(1);
+constexpr Duration kBackgroundRunMax = Millis(4);
 
 thread_local const ShardLoop* loop_of_thread = nullptr;
 
@@ -28,6 +36,7 @@ void ShardLoop::Start() {
 
 void ShardLoop::Run() {
   pthread_setname_np(pthread_self(), name_.substr(0, 15).c_str());
+  SetThreadPriority(ThreadPriority::kPrompt);
   loop_of_thread = this;
   context_.run();
   loop_of_thread = nullptr;
@@ -53,6 +62,7 @@ void ShardLoop::DestroyPending() {
   // A destructor may call back into Post (refused by now), PostAt or Cancel: out of the containers
   // first, then destroyed.
   for (Task& task : queue) Task(std::move(task));
+  while (!background_.empty()) std::exchange(background_, {});
   timers_.Clear();
 }
 
@@ -93,6 +103,39 @@ void ShardLoop::RunPosted() {
   }
   running_.clear();
   if (running_.capacity() > kSlotsKept) running_ = std::vector<Task>();
+}
+
+bool ShardLoop::HasPosted() {
+  std::lock_guard lock(mutex_);
+  return scheduled_;
+}
+
+void ShardLoop::PostBackground(Task task) {
+  background_.push_back(std::move(task));
+  if (std::exchange(background_scheduled_, true)) return;
+  background_waits_since_ = MonoTime::clock::now();
+  ScheduleBackground();
+}
+
+// Asio queues the handlers of ready sockets behind the first post, and so ahead of the second.
+void ShardLoop::ScheduleBackground() {
+  boost::asio::post(context_, [this] { boost::asio::post(context_, [this] { RunBackground(); }); });
+}
+
+void ShardLoop::RunBackground() {
+  const MonoTime began = MonoTime::clock::now();
+  const Duration waited = began - background_waits_since_;
+  const bool is_overdue = waited >= kBackgroundWaitMax;
+  if (!is_overdue && HasPosted()) return ScheduleBackground();
+  const MonoTime until = is_overdue ? began + std::min(waited, kBackgroundRunMax) : began;
+  do {
+    Task task = std::move(background_.front());
+    background_.pop_front();
+    std::move(task)();
+    background_waits_since_ = MonoTime::clock::now();
+  } while (!background_.empty() && background_waits_since_ < until);
+  background_scheduled_ = !background_.empty();
+  if (background_scheduled_) ScheduleBackground();
 }
 
 TimerId ShardLoop::PostAt(MonoTime when, Task task) {

@@ -5,14 +5,18 @@
 // share one Asio timer over an ordered set of deadlines: a deadline that is not the nearest costs
 // no system call, and neither does forgetting one.
 //
-// Threads:   Post and RunningHere from any; PostAt and Cancel on the loop's own thread, or before
-//            Start; Start and Stop from the owner's thread.
+// Background tasks run one at a time while nothing else is ready, and for half of the time on a
+// loop that is always busy (docs/design/scheduling.md#event-loops).
+//
+// Threads:   Post and RunningHere from any; PostBackground, PostAt and Cancel on the loop's own
+//            thread, or before Start; Start and Stop from the owner's thread.
 // Ownership: sockets opened on context() must be closed and destroyed before the loop is.
 #pragma once
 
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/steady_timer.hpp>
+#include <deque>
 #include <mutex>
 #include <string>
 #include <thread>
@@ -39,6 +43,7 @@ class ShardLoop final : public Executor {
   void Stop();
 
   void Post(Task task) override;
+  void PostBackground(Task task) override;
   TimerId PostAt(MonoTime when, Task task) override;
   void Cancel(TimerId timer) override;
 
@@ -53,6 +58,9 @@ class ShardLoop final : public Executor {
  private:
   void Run();
   void RunPosted();
+  bool HasPosted();
+  void ScheduleBackground();
+  void RunBackground();
   void FireDue();
   void Arm();
   void DestroyPending();
@@ -69,6 +77,9 @@ class ShardLoop final : public Executor {
   std::vector<Task> running_;  // Loop thread: the turn's tasks; keeps its memory from turn to turn.
 
   // Loop thread.
+  std::deque<Task> background_;
+  bool background_scheduled_ = false;
+  MonoTime background_waits_since_;
   TimerQueue timers_;
   boost::asio::steady_timer timer_;
   bool armed_ = false;

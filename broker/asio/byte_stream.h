@@ -47,6 +47,10 @@ class ByteStream {
   // Whether the peer has closed its end. Makes a system call.
   virtual bool PeerHasClosed() = 0;
 
+  // The non-blocking socket, if bytes that are written to it directly are part of this stream.
+  // Once it has returned one, this and Write may be called by another thread, one call at a time.
+  virtual std::optional<int> plain_socket() { return std::nullopt; }
+
   // False while a TLS handshake is in progress. A pending wait completes when the handshake ends.
   virtual bool established() const { return true; }
   // Once established: the subject of the peer's verified certificate, if it has sent one.

@@ -1,10 +1,13 @@
 #include "broker/asio/tcp_stream.h"
 
+#include <netinet/tcp.h>
 #include <poll.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <array>
 #include <cerrno>
+#include <string_view>
 #include <system_error>
 #include <utility>
 
@@ -24,6 +27,22 @@ msghdr MessageOf(std::span<iovec> pieces) {
 absl::StatusOr<size_t> ResultFromErrno() {
   if (errno == EAGAIN || errno == EWOULDBLOCK) return size_t{0};
   return absl::UnavailableError(std::generic_category().message(errno));
+}
+
+// BBR sizes its window from the smallest round-trip time, which is a few microseconds within one
+// host, and paces packets with timers. That halves the rate where no congestion can occur.
+void AvoidBbrWithinHost(TcpSocket& socket) {
+  std::array<char, 16> name{};
+  socklen_t size = name.size();
+  const int descriptor = socket.native_handle();
+  if (::getsockopt(descriptor, IPPROTO_TCP, TCP_CONGESTION, name.data(), &size) != 0) return;
+  if (!std::string_view(name.data(), size).starts_with("bbr")) return;
+  boost::system::error_code error;
+  const boost::asio::ip::address remote = socket.remote_endpoint(error).address();
+  if (error || (!remote.is_loopback() && remote != socket.local_endpoint(error).address())) return;
+  constexpr std::string_view kAlwaysAvailable = "reno";
+  ::setsockopt(descriptor, IPPROTO_TCP, TCP_CONGESTION, kAlwaysAvailable.data(),
+               kAlwaysAvailable.size());
 }
 
 }  // namespace
@@ -51,6 +70,7 @@ TcpStream::TcpStream(TcpSocket socket, int send_buffer_bytes) : socket_(std::mov
   boost::system::error_code ignored;
   socket_.set_option(boost::asio::ip::tcp::no_delay(true), ignored);
   socket_.set_option(boost::asio::socket_base::keep_alive(true), ignored);
+  AvoidBbrWithinHost(socket_);
   if (send_buffer_bytes < 0) return;
   socket_.set_option(boost::asio::socket_base::send_buffer_size(send_buffer_bytes), ignored);
 }
@@ -86,6 +106,13 @@ void TcpStream::WaitToWrite(std::shared_ptr<Waiter> waiter) {
                      [waiter = std::move(waiter)](const boost::system::error_code& error) {
                        if (!error) waiter->OnWritable();
                      });
+}
+
+std::optional<int> TcpStream::plain_socket() {
+  boost::system::error_code error;
+  if (!socket_.native_non_blocking()) socket_.native_non_blocking(true, error);
+  if (error) return std::nullopt;
+  return socket_.native_handle();
 }
 
 bool TcpStream::PeerHasClosed() {

@@ -33,6 +33,7 @@ class TcpStream final : public ByteStream {
   void WaitToRead(std::shared_ptr<Waiter> waiter) override;
   void WaitToWrite(std::shared_ptr<Waiter> waiter) override;
   bool PeerHasClosed() override;
+  std::optional<int> plain_socket() override;
 
   // For a protocol that is layered on the connection.
   TcpSocket& socket() { return socket_; }

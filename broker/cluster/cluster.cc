@@ -52,51 +52,60 @@ Cluster::Cluster(const BrokerConfig& config, Env env)
                        std::bind_front(&Cluster::OnFenced, this)}) {}
 
 NodeManager::Options Cluster::NodeOptions() {
-  return {.executor = env_.executor,
-          .clock = env_.clock,
-          .leaders = leaders_,
-          .self = InitialIdentity(config_, env_.data_directory.identity(), start_id_),
-          .timing = timing(),
-          .on_event =
-              [this](NodeId node, NodeEvent event) {
-                if (event == NodeEvent::kDown) env_.on_down(node);
-                router_.BroadcastNodeEvent(node, event);
-              },
-          .on_started = [this](NodeId node, MonoTime at) { router_.BroadcastNodeStart(node, at); },
-          .deliver = std::bind_front(&MessageRouter::Deliver, &router_),
-          .on_not_leading = std::bind_front(&Cluster::OnNotLeading, this),
-          .on_failed_list = env_.on_failed_list,
-          .on_rejected =
-              [this](const std::string& reason) {
-                // A ready broker keeps running if a foreign node takes over a peer's address.
-                if (registration_.ready()) return;
-                env_.on_fatal(MakeError(Errc::kInconsistentClusterId, reason));
-              },
-          .on_controller_call = std::bind_front(&MetadataHost::HandleControllerRequest, &metadata_),
-          .on_formation_asked = [this] { return formation_.status(); },
-          .on_formation_offered = std::bind_front(&ClusterFormation::OnOffer, &formation_),
-          .on_copy_asked =
-              [this](const CopyRequest& request, CopyDone done) {
-                if (request.group == kMetadataGroup) {
-                  return metadata_.Copy(request, std::move(done));
-                }
-                env_.on_copy_request(request, std::move(done));
-              },
-          .on_unclean_elections_requested =
-              std::bind_front(&MessageRouter::RequestUncleanElections, &router_),
-          .on_metrics_request = env_.on_metrics_request,
-          .on_transactions_asked = env_.on_transaction_calls,
-          .on_share_message = env_.on_share_message,
-          .check_not_fenced =
-              [this](const NodeIdentity& peer) {
-                return CheckNotFenced(*image(), peer.node, peer.incarnation);
-              },
-          .on_fenced = std::bind_front(&Cluster::OnFenced, this),
-          .on_announced = std::bind_front(&ClusterFormation::OnAnnounced, &formation_),
-          .is_misconfigured = [this] { return formation_.IsMisconfigured(); },
-          .event_log = env_.event_log,
-          .condition = [this] { return degradation_.Beat(nodes_.peers()); },
-          .on_heartbeat = std::bind_front(&DegradationWatch::OnHeartbeat, &degradation_)};
+  return {
+      .executor = env_.executor,
+      .clock = env_.clock,
+      .leaders = leaders_,
+      .self = InitialIdentity(config_, env_.data_directory.identity(), start_id_),
+      .timing = timing(),
+      .on_event =
+          [this](NodeId node, NodeEvent event) {
+            if (event == NodeEvent::kDown) env_.on_down(node);
+            router_.BroadcastNodeEvent(node, event);
+          },
+      .on_started = [this](NodeId node, MonoTime at) { router_.BroadcastNodeStart(node, at); },
+      .deliver = std::bind_front(&MessageRouter::Deliver, &router_),
+      .on_not_leading = std::bind_front(&Cluster::OnNotLeading, this),
+      .on_failed_list = env_.on_failed_list,
+      .on_rejected =
+          [this](const std::string& reason) {
+            // A ready broker keeps running if a foreign node takes over a peer's address.
+            if (registration_.ready()) return;
+            env_.on_fatal(MakeError(Errc::kInconsistentClusterId, reason));
+          },
+      .on_controller_call = std::bind_front(&MetadataHost::HandleControllerRequest, &metadata_),
+      .on_formation_asked = [this] { return formation_.status(); },
+      .on_formation_offered = std::bind_front(&ClusterFormation::OnOffer, &formation_),
+      .on_copy_asked =
+          [this](const CopyRequest& request, CopyDone done) {
+            if (request.group == kMetadataGroup) {
+              return metadata_.Copy(request, std::move(done));
+            }
+            env_.on_copy_request(request, std::move(done));
+          },
+      .on_unclean_elections_requested =
+          std::bind_front(&MessageRouter::RequestUncleanElections, &router_),
+      .on_metrics_request = env_.on_metrics_request,
+      .on_transactions_asked = env_.on_transaction_calls,
+      .on_share_message = env_.on_share_message,
+      .check_not_fenced =
+          [this](const NodeIdentity& peer) {
+            return CheckNotFenced(*image(), peer.node, peer.incarnation);
+          },
+      .on_fenced = std::bind_front(&Cluster::OnFenced, this),
+      .on_announced = std::bind_front(&ClusterFormation::OnAnnounced, &formation_),
+      .is_misconfigured = [this] { return formation_.IsMisconfigured(); },
+      .event_log = env_.event_log,
+      .condition = [this] { return degradation_.Beat(nodes_.peers()); },
+      .has_slow_writes =
+          [this] { return env_.shards[0]->background_budget().HasSlowWrites(env_.clock.Mono()); },
+      .on_heartbeat = std::bind_front(&Cluster::OnHeartbeat, this)};
+}
+
+void Cluster::OnHeartbeat(NodeId from, const Heartbeat& heartbeat) {
+  degradation_.OnHeartbeat(from, heartbeat);
+  if (!heartbeat.has_slow_writes) return;
+  env_.shards[0]->background_budget().OnPeerHasSlowWrites(from, env_.clock.Mono());
 }
 
 ClusterFormation::Options Cluster::FormationOptions() {

@@ -140,6 +140,7 @@ class Cluster {
   const Replica* metadata_replica() const { return metadata_.replica(); }
 
  private:
+  void OnHeartbeat(NodeId from, const Heartbeat& heartbeat);
   NodeManager::Options NodeOptions();
   ClusterFormation::Options FormationOptions();
   MetadataHost::Options MetadataOptions();

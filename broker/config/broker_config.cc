@@ -213,6 +213,7 @@ absl::Status Loader::LoadTopics() {
   config_.replica_lag_time_max = MillisOf("replica.lag.time.max.ms");
   config_.retention_check_every = MillisOf("log.retention.check.interval.ms");
   config_.producer_expiration = MillisOf("producer.id.expiration.ms");
+  config_.background_bytes_per_second_min = *settings_.Int("garam.background.min.bytes.per.second");
   config_.copy_bytes_per_second = *settings_.Int("garam.copy.bytes.per.second");
   config_.journal_logs_min = static_cast<size_t>(*settings_.Int("garam.journal.min.logs"));
   config_.metadata_segment_bytes = *settings_.Int("garam.metadata.segment.bytes");

@@ -110,6 +110,7 @@ struct BrokerConfig {
   Duration replica_lag_time_max = Millis(30000);
   Duration retention_check_every = Millis(300'000);
   Duration producer_expiration = std::chrono::hours(24);  // producer.id.expiration.ms
+  int64_t background_bytes_per_second_min = 16'000'000;
   int64_t copy_bytes_per_second = 100'000'000;  // Of segments, from others, a shard. 0: any.
   size_t journal_logs_min = 3;                  // storage::JournalOptions describes this value
   int64_t journal_file_bytes = 64 << 20;        // and this one.

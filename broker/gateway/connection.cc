@@ -1,11 +1,13 @@
 #include "broker/gateway/connection.h"
 
 #include <array>
+#include <thread>
 #include <utility>
 
 #include "broker/gateway/dispatch.h"
 #include "broker/gateway/request_start.h"
 #include "common/logging.h"
+#include "storage/log/segment_range.h"
 
 namespace garam {
 namespace {
@@ -15,7 +17,10 @@ constexpr size_t kOutputBytesMax = size_t{1} << 20;
 constexpr size_t kInFlightMax = 1000;
 // Then other connections of the shard have their turn.
 constexpr int kReadsPerTurn = 4;
-constexpr size_t kPiecesPerSend = 64;
+// Sending this much takes 50 to 200 microseconds.
+constexpr size_t kSendSliceBytes = 256 << 10;
+// Then other connections get the thread of the send pool.
+constexpr size_t kPoolSendBytesMax = 4 << 20;
 // How long the request that goes beyond the memory for incoming ones may take to become whole:
 // Kafka's clients give one up after as long (request.timeout.ms).
 constexpr Duration kBeyondMax = std::chrono::seconds(30);
@@ -36,6 +41,21 @@ bool BringsData(kafka::ApiKey api) {
 // not reconnect constantly.
 constexpr Duration kClosableAfter = Millis(1000);
 constexpr Duration kPeerCheckInterval = Millis(500);
+
+// On the send pool. Beside producers, pauses between the slices keep the kernel and the consumers
+// on this host from occupying a core for milliseconds at a time.
+absl::StatusOr<ResponseQueue::Stop> SendRanges(ResponseQueue& output, ByteStream& stream,
+                                               Broker& broker) {
+  constexpr size_t kSliceBytes = 512 << 10;
+  constexpr Duration kPause = Micros(100);
+  if (!broker.has_active_producers()) return output.Send(stream, kPoolSendBytesMax, broker.clock());
+  for (size_t sent = kSliceBytes;; sent += kSliceBytes) {
+    absl::StatusOr<ResponseQueue::Stop> stop = output.Send(stream, kSliceBytes, broker.clock());
+    if (!stop.ok() || *stop != ResponseQueue::Stop::kLimit || sent >= kPoolSendBytesMax)
+      return stop;
+    std::this_thread::sleep_for(kPause);
+  }
+}
 
 }  // namespace
 
@@ -170,12 +190,13 @@ void Connection::NoteWhole(size_t before) {
 // ---- Requests --------------------------------------------------------------------------------
 
 bool Connection::MayStart() const {
-  return open() && !closing_ && blocking_ == nullptr && mute_timer_ == kNoTimer &&
-         output_bytes_ < kOutputBytesMax && in_flight_.size() < kInFlightMax;
+  return open() && !sends_on_pool_ && !closing_ && blocking_ == nullptr &&
+         mute_timer_ == kNoTimer && output_.bytes() < kOutputBytesMax &&
+         in_flight_.size() < kInFlightMax;
 }
 
 void Connection::Pump() {
-  if (!open() || pumping_) return;
+  if (!open() || pumping_ || sends_on_pool_) return;
   pumping_ = true;
   do {
     GatherAnswers();
@@ -183,7 +204,7 @@ void Connection::Pump() {
     Send();  // What leaves may make room for the next one.
   } while (!pending_.empty() && MayStart());
   pumping_ = false;
-  if (closing_ && in_flight_.empty() && output_.empty()) return Close({});
+  if (closing_ && in_flight_.empty() && !sends_on_pool_ && output_.empty()) return Close({});
   WaitReadable();
 }
 
@@ -281,53 +302,88 @@ void Connection::GatherAnswers() {
           static_cast<uint64_t>(std::chrono::duration_cast<Micros>(throttle).count()));
       Mute(throttle);
     }
-    size_t bytes = 0;
-    for (Bytes& piece : request->TakeFrame()) {
-      bytes += piece.size();
-      if (!piece.empty()) output_.push_back(Piece{std::move(piece)});
-    }
+    ResponseFrame frame = request->TakeFrame();
+    const size_t bytes = frame.size();
     if (bytes == 0) continue;
     services_->counts.answer_bytes.Add(bytes);
-    Piece& last = output_.back();
-    last.charge = services_->memory->answers.ChargeAnyway(bytes, request->TakeAnswerCharge());
-    last.api_key = request->api_key();
-    last.ready_at = request->finished_at();
-    output_bytes_ += bytes;
+    output_.Push(std::move(frame),
+                 services_->memory->answers.ChargeAnyway(bytes, request->TakeAnswerCharge()),
+                 request->api_key(), request->finished_at());
   }
 }
 
 void Connection::Send() {
-  while (open() && !writing_ && !output_.empty()) {
-    std::array<iovec, kPiecesPerSend> pieces;
-    size_t count = 0;
-    for (const Piece& piece : output_) {
-      if (count == pieces.size()) break;
-      pieces[count++] = {const_cast<char*>(piece.bytes.data()), piece.bytes.size()};
-    }
-    const absl::StatusOr<size_t> sent = stream_->Write(std::span(pieces).first(count));
-    if (!sent.ok()) return Close({});
-    if (*sent == 0) return WaitWritable();
-    last_activity_ = services_->broker.clock().Mono();
-    DropSent(*sent);
+  if (!open() || writing_ || send_deferred_ || output_.empty()) return;
+  if (output_.has_ranges()) return SendOnPool();
+  const uint64_t sent_before = output_.sent_bytes();
+  OnSent(output_.Send(*stream_, kSendSliceBytes, services_->broker.clock()), sent_before);
+}
+
+bool Connection::SendsRanges() {
+  return services_->send_pool != nullptr && open() && stream_->plain_socket().has_value();
+}
+
+// The kernel's work for large responses would use up the event loop's share of the CPU. The loop
+// would then wait for a core whenever a producer's request wakes it.
+void Connection::SendOnPool() {
+  sends_on_pool_ = true;
+  services_->send_pool->SubmitBulk([self = shared_from_this(), stream = stream_.get()]() mutable {
+    const uint64_t sent_before = self->output_.sent_bytes();
+    auto stop = SendRanges(self->output_, *stream, self->services_->broker);
+    Executor& home = self->services_->executor();
+    home.Post([self = std::move(self), stop = std::move(stop), sent_before] {
+      self->sends_on_pool_ = false;
+      if (!self->open()) {
+        self->output_.Clear();
+        return self->closed_stream_.reset();
+      }
+      self->OnSent(stop, sent_before);
+      self->Pump();
+    });
+  });
+}
+
+void Connection::OnSent(const absl::StatusOr<ResponseQueue::Stop>& stop, uint64_t sent_before) {
+  if (!stop.ok()) return Close({});
+  if (output_.sent_bytes() > sent_before) last_activity_ = services_->broker.clock().Mono();
+  switch (*stop) {
+    case ResponseQueue::Stop::kEmpty:
+      return;
+    case ResponseQueue::Stop::kSocketFull:
+      return WaitWritable();
+    case ResponseQueue::Stop::kLimit:
+      return SendLater();
+    case ResponseQueue::Stop::kMustLoad:
+      return LoadRange();
   }
 }
 
-void Connection::DropSent(size_t bytes) {
-  sent_bytes_ += bytes;
-  output_bytes_ -= bytes;
-  while (bytes > 0) {
-    Piece& first = output_.front();
-    if (bytes < first.bytes.size()) {
-      first.bytes = first.bytes.Slice(bytes, first.bytes.size() - bytes);
-      return;
-    }
-    bytes -= first.bytes.size();
-    if (first.api_key >= 0) {
-      services_->counts.AddTime(first.api_key, RequestPhase::kSend,
-                                last_activity_ - first.ready_at);
-    }
-    output_.pop_front();
-  }
+void Connection::SendLater() {
+  send_deferred_ = true;
+  services_->executor().PostBackground([weak = weak_from_this()] {
+    if (const std::shared_ptr<Connection> self = weak.lock()) self->ResumeSending();
+  });
+}
+
+// A part of the response is already sent, so an error can only close the connection. The client
+// discards that part, and its next fetch gets the error.
+void Connection::LoadRange() {
+  send_deferred_ = true;
+  services_->broker.disk_pool().SubmitBulk(
+      [weak = weak_from_this(), &home = services_->executor(), range = output_.first_range()] {
+        home.Post([weak, loaded = range->Load()]() mutable {
+          const std::shared_ptr<Connection> self = weak.lock();
+          if (self == nullptr || !self->open()) return;
+          if (!loaded.ok()) return self->Close(std::string(loaded.status().message()));
+          self->output_.ReplaceFirstRange(*std::move(loaded));
+          self->SendLater();
+        });
+      });
+}
+
+void Connection::ResumeSending() {
+  send_deferred_ = false;
+  Pump();
 }
 
 void Connection::WaitWritable() {
@@ -338,23 +394,24 @@ void Connection::WaitWritable() {
 
 void Connection::OnWritable() {
   writing_ = false;
-  Pump();
+  SendLater();
 }
 
 // Answers that nobody takes keep others from theirs.
 void Connection::WatchUnread() {
   if (unread_timer_ != kNoTimer || !writing_) return;
   const MonoTime when = services_->broker.clock().Mono() + kUnreadMax;
-  unread_timer_ = services_->executor().PostAt(when, [weak = weak_from_this(), sent = sent_bytes_] {
-    const std::shared_ptr<Connection> self = weak.lock();
-    if (self == nullptr || !self->open()) return;
-    self->unread_timer_ = kNoTimer;
-    const MemoryBudget& answers = self->services_->memory->answers;
-    const bool stuck = self->writing_ && self->sent_bytes_ == sent;
-    if (stuck && answers.free_bytes() < answers.bytes_max() / 2)
-      return self->Close("the client does not read its response, and response memory is low");
-    self->WatchUnread();
-  });
+  unread_timer_ =
+      services_->executor().PostAt(when, [weak = weak_from_this(), sent = output_.sent_bytes()] {
+        const std::shared_ptr<Connection> self = weak.lock();
+        if (self == nullptr || !self->open()) return;
+        self->unread_timer_ = kNoTimer;
+        const MemoryBudget& answers = self->services_->memory->answers;
+        const bool stuck = self->writing_ && self->output_.sent_bytes() == sent;
+        if (stuck && answers.free_bytes() < answers.bytes_max() / 2)
+          return self->Close("the client does not read its response, and response memory is low");
+        self->WatchUnread();
+      });
 }
 
 // ---- Its end ---------------------------------------------------------------------------------
@@ -409,7 +466,12 @@ void Connection::Close(std::string_view reason) {
 
 void Connection::Release() {
   if (!open()) return;
-  stream_.reset();
+  if (sends_on_pool_) {
+    closed_stream_ = std::move(stream_);
+  } else {
+    stream_.reset();
+    output_.Clear();
+  }
   for (TimerId* timer :
        {&idle_timer_, &mute_timer_, &beyond_timer_, &unread_timer_, &peer_timer_}) {
     StopTimer(*timer);
@@ -417,8 +479,6 @@ void Connection::Release() {
   services_->counts.queued.fetch_sub(static_cast<int64_t>(pending_.size()),
                                      std::memory_order_relaxed);
   pending_.clear();
-  output_.clear();
-  output_bytes_ = 0;
   blocking_ = nullptr;
   const std::deque<RequestPtr> in_flight = std::exchange(in_flight_, {});
   for (const RequestPtr& request : in_flight) request->Cancel();

@@ -1,11 +1,13 @@
 // One client's connection: frames in, answers out in the order of the requests.
 //
 // A request starts when the one before it is finished, or, after a Produce, as soon as that one
-// has its place in the logs. Answers that are ready together leave in one system call.
-// The connection stops reading while it has requests that it cannot start, while the client does
-// not take its answers, while the budget of requests is full, and while it is muted: for as long as
-// the answer said that the client was throttled (KIP-219). Where memory runs short, it is closed if
-// it holds on to some without going on (docs/design/requests.md#memory).
+// has its place in the logs. Answers that are ready together leave in one system call. A large
+// response is sent in slices, and all but the first are background tasks of the event loop. One
+// with segment ranges is sent by the send pool. The connection stops reading while it has requests
+// that it cannot start, while the client does not take its answers, while the budget of requests is
+// full, and while it is muted: for as long as the answer said that the client was throttled
+// (KIP-219). Where memory runs short, it is closed if it holds on to some without going on
+// (docs/design/requests.md#memory).
 //
 // Threads:   one shard.
 // Ownership: kept by the gateway's list until closed; `stream` is of the shard's loop.
@@ -21,6 +23,7 @@
 #include "broker/gateway/client_connection.h"
 #include "broker/gateway/frame_assembler.h"
 #include "broker/gateway/request.h"
+#include "broker/gateway/response_queue.h"
 #include "broker/gateway/shard_services.h"
 
 namespace garam {
@@ -41,6 +44,7 @@ class Connection final : public AnswerSink,
   void SetBlocking(Request& request, bool blocks) override;
   void CloseBecause(std::string_view reason) override;
   bool ClientIsGone() const override;
+  bool SendsRanges() override;
   Login* login() override { return login_.get(); }
   bool SetCloseHandler(const CloseHandler& handler) override;
 
@@ -48,13 +52,6 @@ class Connection final : public AnswerSink,
   void OnWritable() override;
 
  private:
-  struct Piece {
-    Bytes bytes;
-    MemoryBudget::Charge charge{};  // On the last piece of an answer: the whole of it,
-    int16_t api_key = -1;           // whose it is, -1: there is more of it,
-    MonoTime ready_at{};            // and since when it waits to be sent.
-  };
-
   bool open() const { return stream_ != nullptr; }
   bool MayStart() const;
   // Starts what may be started, sends what is ready, and reads on.
@@ -75,9 +72,13 @@ class Connection final : public AnswerSink,
   void Mute(Duration wait);
   void GatherAnswers();
   void Send();
+  void SendOnPool();
+  void OnSent(const absl::StatusOr<ResponseQueue::Stop>& stop, uint64_t sent_before);
+  void SendLater();
+  void LoadRange();
+  void ResumeSending();
   void WaitWritable();
   void WatchUnread();
-  void DropSent(size_t bytes);
 
   void WatchIdle();
   void WatchPeer();
@@ -98,11 +99,14 @@ class Connection final : public AnswerSink,
   std::deque<Frame> pending_;          // Framed, not started.
   std::deque<RequestPtr> in_flight_;   // Started, in order, answer not yet in output_.
   const Request* blocking_ = nullptr;  // Must finish before another may start.
-  std::deque<Piece> output_;
-  size_t output_bytes_ = 0;
-  uint64_t sent_bytes_ = 0;  // All the time.
-  bool reading_ = false;     // A wait for readability is under way.
-  bool writing_ = false;     // A wait for writability is.
+  ResponseQueue output_{services_->counts};
+  // While set, only the send pool uses output_. If the connection closes meanwhile, its stream
+  // waits in closed_stream_.
+  bool sends_on_pool_ = false;
+  std::unique_ptr<ByteStream> closed_stream_;
+  bool reading_ = false;        // A wait for readability is under way.
+  bool writing_ = false;        // A wait for writability is.
+  bool send_deferred_ = false;  // SendLater or LoadRange will resume sending.
   bool waiting_for_memory_ = false;
   bool pumping_ = false;
   bool pump_scheduled_ = false;

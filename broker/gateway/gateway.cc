@@ -165,6 +165,7 @@ class Gateway::HeldBack {
 Gateway::Gateway(Broker& broker, Security& security, std::vector<ShardLoop*> loops)
     : broker_(broker),
       security_(security),
+      send_pool_("garam-send", loops.size()),
       requests_(broker.clock().Mono()),
       limits_(LimitsOf(broker.config(), loops[0]->context())) {
   const std::shared_ptr<GatewayMemory> memory = MakeMemory(broker.config());
@@ -175,6 +176,7 @@ Gateway::Gateway(Broker& broker, Security& security, std::vector<ShardLoop*> loo
     auto services = std::make_shared<ShardServices>(broker, i, memory,
                                                     (slots + loops.size() - 1) / loops.size(),
                                                     share_sessions, security.audit());
+    services->send_pool = &send_pool_;
     auto pending_logins =
         std::make_unique<PendingLogins>(services, LoginLimitsOf(broker.config(), loops.size()));
     shards_.push_back(std::make_unique<Shard>(
@@ -396,6 +398,9 @@ void Gateway::Stop() {
       shard->connections.clear();
     });
   }
+  // A connection that was sending on the pool closes its socket in the task that the job posts.
+  send_pool_.Stop();
+  for (const auto& shard : shards_) shard->loop->RunAndWait([] {});
   // Connections that closed themselves meanwhile have posted to shard 0: see Leave.
   shards_[0]->loop->RunAndWait([] {});
 }

@@ -27,6 +27,7 @@
 #include "broker/quota/token_bucket.h"
 #include "broker/security/security.h"
 #include "common/metrics/metrics.h"
+#include "common/thread_pool.h"
 
 namespace garam {
 
@@ -100,6 +101,7 @@ class Gateway {
 
   Broker& broker_;
   Security& security_;
+  ThreadPool send_pool_;
   std::vector<std::unique_ptr<Shard>> shards_;
   RequestMetrics requests_;
   ConnectionLimits limits_;

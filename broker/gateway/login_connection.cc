@@ -110,7 +110,8 @@ void LoginConnection::HandleBareToken(Bytes token) {
 
 void LoginConnection::OnFinished(Request& request) {
   std::string frame;
-  for (const Bytes& piece : request.TakeFrame()) frame += piece.view();
+  const ResponseFrame response = request.TakeFrame();
+  for (const Bytes& piece : response.pieces) frame += piece.view();
   Send(std::move(frame));
 }
 

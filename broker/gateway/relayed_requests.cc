@@ -56,7 +56,7 @@ class RelayedRequests::Exchange final : public AnswerSink,
   bool ClientIsGone() const override { return false; }
 
  private:
-  void Respond() { End(WithoutLengthPrefix(request_->TakeFrame())); }
+  void Respond() { End(WithoutLengthPrefix(request_->TakeFrame().pieces)); }
 
   void End(absl::StatusOr<std::string> response) {
     std::move(done_)(std::move(response));

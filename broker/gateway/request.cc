@@ -36,7 +36,7 @@ void Request::Finish(std::vector<Bytes> frame) {
   if (finished_) return;
   finished_ = true;
   cancel_ = nullptr;
-  frame_ = std::move(frame);
+  frame_.pieces = std::move(frame);
   // What the request brought is let go now; a partition that keeps a batch accounts for it itself.
   charge_ = MemoryBudget::Charge();
   if (const std::shared_ptr<AnswerSink> sink = sink_.lock()) sink->OnFinished(*this);

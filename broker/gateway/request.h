@@ -17,6 +17,7 @@
 
 #include "broker/gateway/frame_assembler.h"
 #include "broker/gateway/response_errors.h"
+#include "broker/gateway/response_queue.h"
 #include "broker/gateway/shard_services.h"
 #include "broker/quota/quota_manager.h"
 #include "common/clock.h"
@@ -60,6 +61,8 @@ class AnswerSink {
   virtual void CloseBecause(std::string_view reason) = 0;
   // Whether the client has closed its side. Asks the system.
   virtual bool ClientIsGone() const = 0;
+  // Whether a response may contain segment ranges.
+  virtual bool SendsRanges() { return false; }
   // The connection's SASL state. Null if its listener does not use SASL.
   virtual Login* login() { return nullptr; }
   // Sets the function that runs when the connection closes, after its requests are cancelled.
@@ -128,6 +131,14 @@ class Request : public std::enable_shared_from_this<Request> {
     if (!frame.ok()) return CloseConnection(frame.status().message());
     Finish(*std::move(frame));
   }
+  bool AcceptsRanges() {
+    const std::shared_ptr<AnswerSink> sink = sink_.lock();
+    return sink != nullptr && sink->SendsRanges();
+  }
+  // Adds the records for the next placeholder in the response. Only if AcceptsRanges.
+  void AddRange(std::shared_ptr<const storage::SegmentRange> range) {
+    frame_.ranges.push_back(std::move(range));
+  }
   // For acks=0.
   void AnswerNothing() { Finish({}); }
   void CloseConnection(absl::string_view reason);
@@ -192,7 +203,7 @@ class Request : public std::enable_shared_from_this<Request> {
   MonoTime finished_at() const { return finished_at_; }
   void SetFinished(MonoTime at) { finished_at_ = at; }
   Duration throttle() const { return throttle_; }
-  std::vector<Bytes> TakeFrame() { return std::move(frame_); }
+  ResponseFrame TakeFrame() { return std::move(frame_); }
   MemoryBudget::Charge TakeAnswerCharge() { return std::move(answer_charge_); }
   void Cancel();
 
@@ -217,7 +228,7 @@ class Request : public std::enable_shared_from_this<Request> {
   std::function<void()> cancel_;
   bool finished_ = false;
   bool closes_connection_ = false;
-  std::vector<Bytes> frame_;
+  ResponseFrame frame_;
 };
 
 using RequestPtr = std::shared_ptr<Request>;

@@ -64,6 +64,7 @@ struct ShardServices {
   const std::shared_ptr<ShareSessions> share_sessions;  // The same for all shards.
   RequestCounts counts;
   SoftwareCounts software;
+  BlockingPool* send_pool = nullptr;  // For responses with segment ranges. Null: there are none.
   const std::unique_ptr<char[]> scratch;  // For one recv at a time.
 };
 

@@ -79,6 +79,18 @@ bool Leadership::MinIsrHasStored(LogIndex index) const {
   return isr_.CountHaving(index) >= MinIsr();
 }
 
+bool Leadership::CommitsWithout(NodeId node) const {
+  if (!confirmed_ || isr_.Contains(node)) return false;
+  const std::vector<NodeId> members = isr_.Members();
+  const raft::Core& core = context_.replica.core();
+  if (members.size() < MinIsr() || !core.is_leader()) return false;
+  std::set<NodeId> others;
+  for (const auto& [follower, progress] : core.progress()) {
+    if (!isr_.Contains(follower)) others.insert(follower);
+  }
+  return core.CanLeadWithout(others);
+}
+
 bool Leadership::IsLongUnreachable(NodeId node) const {
   const std::optional<MonoTime> since = isr_.UnreachableSince(node);
   return since && context_.shard.now() - *since >= replica_lag_max_;

@@ -11,10 +11,6 @@ namespace {
 
 // A step holds a background thread for some milliseconds.
 constexpr size_t kStepBytes = size_t{1} << 20;
-// At this pace a pass costs writers little (docs/design/compaction.md#beside-other-work). A large
-// log is compacted as fast as possible: it must not fall behind.
-constexpr int64_t kBytesPerSecondBesideWrites = 40'000'000;
-constexpr int64_t kPoliteBytesMax = int64_t{16} << 30;
 
 // How long a log is left alone after somebody copied from it.
 constexpr Duration kAfterCopy = Millis(10'000);
@@ -28,10 +24,7 @@ storage::CleaningPolicy PolicyOf(const TopicConfig& config) {
 
 LogCompaction::LogCompaction(PartitionContext& context, const Leadership& leadership,
                              ProducerKeeper& producers)
-    : context_(context),
-      leadership_(leadership),
-      producers_(producers),
-      beside_writes_(kBytesPerSecondBesideWrites) {}
+    : context_(context), leadership_(leadership), producers_(producers) {}
 
 void LogCompaction::OnCopied() { copied_at_ = context_.shard.now(); }
 
@@ -95,9 +88,6 @@ void LogCompaction::Start(const Limits& limits, DoneFn done) {
 void LogCompaction::Run(storage::CompactionInput input, int64_t bytes_per_second) {
   pacer_.emplace(bytes_per_second);
   paced_bytes_ = 0;
-  int64_t log_bytes = 0;
-  for (const storage::SealedSegment& segment : input.segments) log_bytes += segment.size_bytes;
-  gives_way_ = log_bytes <= kPoliteBytesMax;
   busy_ = true;
   // The map and the list of aborted transactions may be large: making them is work for the pool.
   context_.shard.pool().SubmitBackground(
@@ -147,20 +137,23 @@ void LogCompaction::OnStep(const Step& did) {
     producers_.OnCompacted(run_->clean_point().before);
     return End(absl::OkStatus());
   }
-  timer_ = context_.shard.executor().PostAt(MayGoOn(), [self = shared_from_this()] {
-    self->timer_ = kNoTimer;
-    if (self->run_ != nullptr && !self->stopped_ && !self->abandoned_) self->Next();
-  });
+  ScheduleNext();
 }
 
-// What has been moved is paid for before more is.
-MonoTime LogCompaction::MayGoOn() {
+// The bytes of the last step count against the configured rate and against the broker's budget.
+void LogCompaction::ScheduleNext() {
   const MonoTime now = context_.shard.now();
   const auto bytes =
       static_cast<size_t>(run_->bytes_moved() - std::exchange(paced_bytes_, run_->bytes_moved()));
   pacer_->Reserve(bytes, now);
-  if (gives_way_ && context_.shard.WritesLately()) beside_writes_.Reserve(bytes, now);
-  return std::max(pacer_->Reserve(0, now), beside_writes_.Reserve(0, now));
+  timer_ =
+      context_.shard.executor().PostAt(pacer_->Reserve(0, now), [self = shared_from_this(), bytes] {
+        self->timer_ = kNoTimer;
+        if (!self->IsRunning()) return;
+        self->context_.shard.background().Run(BackgroundWork::kCompaction, bytes, [self] {
+          if (self->IsRunning()) self->Next();
+        });
+      });
 }
 
 void LogCompaction::End(absl::Status status) {

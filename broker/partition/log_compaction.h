@@ -66,7 +66,8 @@ class LogCompaction final : public std::enable_shared_from_this<LogCompaction> {
 
   void Run(storage::CompactionInput input, int64_t bytes_per_second);
   void Next();
-  MonoTime MayGoOn();
+  void ScheduleNext();
+  bool IsRunning() const { return run_ != nullptr && !stopped_ && !abandoned_; }
   void OnStep(const Step& did);
   void End(absl::Status status);
   void Ended(const absl::Status& status, const CompactionDone& did);
@@ -76,9 +77,7 @@ class LogCompaction final : public std::enable_shared_from_this<LogCompaction> {
   ProducerKeeper& producers_;
   std::optional<MonoTime> copied_at_;
   std::shared_ptr<storage::CompactionRun> run_;  // The pool's while it is busy.
-  std::optional<CopyPacer> pacer_;               // Of the pass,
-  CopyPacer beside_writes_;                      // and while others write.
-  bool gives_way_ = false;
+  std::optional<CopyPacer> pacer_;               // For log.cleaner.io.max.bytes.per.second.
   int64_t paced_bytes_ = 0;
   bool busy_ = false;
   bool stopped_ = false;

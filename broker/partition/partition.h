@@ -27,6 +27,10 @@
 
 namespace garam {
 
+namespace storage {
+struct SegmentRange;
+}
+
 class GroupCoordinator;
 class Replica;
 class TransactionCoordinator;
@@ -65,6 +69,7 @@ struct ReadSpec {
   // Brokers near the client (KIP-392). The leader may send the client to one of them, which serves
   // it as a follower. Null: only the leader serves it.
   std::shared_ptr<const std::set<NodeId>> nearby{};
+  bool accepts_range = false;  // See ReadResult::range.
 };
 
 // What a read would find, without I/O.
@@ -80,8 +85,10 @@ struct ReadResult {
   std::optional<DivergingEpoch> diverging;
   NodeId read_from = kNoNode;  // The client is to read from this broker instead.
   std::vector<Bytes> batches;  // Whole batches, in order, below the high watermark.
+  // Replaces `batches` in a large read that accepts it.
+  std::shared_ptr<const storage::SegmentRange> range;
   size_t bytes = 0;
-  // For kReadCommitted: those that have records in `batches`.
+  // For kReadCommitted: those that have records in the result.
   std::vector<AbortedTransaction> aborted;
 };
 

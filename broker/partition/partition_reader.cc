@@ -14,6 +14,30 @@ namespace {
 
 // How long a follower caches new batches after a consumer's last fetch.
 constexpr Duration kFollowerCacheTime = std::chrono::seconds(10);
+constexpr size_t kCopiedBytesMax = 256 << 10;
+
+void SetRecords(ReadResult& result, std::vector<Bytes> batches) {
+  result.batches = std::move(batches);
+  for (const Bytes& batch : result.batches) result.bytes += batch.size();
+}
+
+void SetRecords(ReadResult& result, std::optional<storage::SegmentRange> range) {
+  if (!range) return;
+  result.bytes = range->size();
+  result.range = std::make_shared<const storage::SegmentRange>(*std::move(range));
+}
+
+void DropRecords(ReadResult& result) {
+  result.batches.clear();
+  result.range = nullptr;
+  result.bytes = 0;
+}
+
+// The result must have records.
+Offset NextOffsetOf(const ReadResult& result) {
+  if (result.range != nullptr) return result.range->end.offset;
+  return RecordBatchView(result.batches.back().data()).next_offset();
+}
 
 }  // namespace
 
@@ -111,15 +135,13 @@ Offset PartitionReader::EndOfMember(LogIndex match) const {
 // The batches are then discarded, and the client fetches again.
 void PartitionReader::AddAbortedTransactions(const ReadSpec& spec, Offset forgotten_below,
                                              ReadResult& result) const {
-  if (spec.isolation == Isolation::kReadUncommitted || result.batches.empty()) return;
+  if (spec.isolation == Isolation::kReadUncommitted || result.bytes == 0) return;
   const TransactionIndex& transactions = producers_.transactions();
   if (producers_.ready() && transactions.forgotten_below() == forgotten_below) {
-    const RecordBatchView last(result.batches.back().data());
-    result.aborted = transactions.AbortedIn(spec.from, last.next_offset());
+    result.aborted = transactions.AbortedIn(spec.from, NextOffsetOf(result));
     return;
   }
-  result.batches.clear();
-  result.bytes = 0;
+  DropRecords(result);
 }
 
 void PartitionReader::Read(const ReadSpec& spec,
@@ -154,7 +176,7 @@ void PartitionReader::Read(const ReadSpec& spec,
               "{}: read of [{}, {}), log start offset {}, high watermark {}",
               context_.identity.name(), spec.from.value(), end.value(), log.start_offset().value(),
               high_watermark.value());
-  if (tail_.Covers(spec.from)) {
+  if (tail_.Covers(spec.from) && !PrefersFile(spec, end)) {
     result.batches =
         tail_.Read(spec.from, end, spec.bytes_max, spec.first_batch_whole, &result.bytes);
     AddAbortedTransactions(spec, producers_.transactions().forgotten_below(), result);
@@ -162,12 +184,20 @@ void PartitionReader::Read(const ReadSpec& spec,
     std::move(done)(std::move(result));
     return;
   }
-  if (spec.from >= log.written_offset()) {
-    // The batch is committed, but this replica has not written it yet. The client fetches again.
+  if (spec.from >= log.written_offset() || (spec.bytes_max == 0 && !spec.first_batch_whole)) {
+    // This replica has not written the committed batch yet, or the response is full. The client
+    // fetches again.
     std::move(done)(std::move(result));
     return;
   }
   ReadFromLog(spec, end, std::move(result), std::move(done));
+}
+
+// A socket must copy batches that are in memory, so a large read is cheaper from the page cache.
+bool PartitionReader::PrefersFile(const ReadSpec& spec, Offset end) const {
+  return spec.accepts_range && !context_.DiskHangs() &&
+         tail_.BytesToRead(spec.from, end, spec.bytes_max, false) > kCopiedBytesMax &&
+         context_.replica.log().OffersRange(spec.from, end, spec.bytes_max);
 }
 
 void PartitionReader::ReadFromLog(const ReadSpec& spec, Offset end, ReadResult result,
@@ -184,24 +214,25 @@ void PartitionReader::ReadFromLog(const ReadSpec& spec, Offset end, ReadResult r
   }
   const std::shared_ptr<TopicTraffic>& traffic = context_.identity.traffic;
   const Offset forgotten_below = producers_.transactions().forgotten_below();
-  auto on_read = [this, spec, forgotten_below, result = std::move(result), done = std::move(done),
-                  traffic](absl::StatusOr<std::vector<Bytes>> batches) mutable {
-    if (!batches.ok()) {
-      std::move(done)(ToClientError(batches.status()));
-      return;
-    }
-    result.batches = *std::move(batches);
-    for (const Bytes& batch : result.batches) result.bytes += batch.size();
-    if (!spec.first_batch_whole && result.bytes > spec.bytes_max) {
-      result.batches.clear();
-      result.bytes = 0;
-    }
-    AddAbortedTransactions(spec, forgotten_below, result);
-    traffic->bytes_out.Add(result.bytes);
-    std::move(done)(std::move(result));
+  auto finish = [this, spec, forgotten_below, done = std::move(done),
+                 traffic](absl::StatusOr<ReadResult> read) mutable {
+    if (!read.ok()) return std::move(done)(ToClientError(read.status()));
+    if (!spec.first_batch_whole && read->bytes > spec.bytes_max) DropRecords(*read);
+    AddAbortedTransactions(spec, forgotten_below, *read);
+    traffic->bytes_out.Add(read->bytes);
+    std::move(done)(std::move(read));
   };
-  context_.replica.log().Read(spec.from, end, spec.bytes_max,
-                              context_.disk_waiters.Track(std::move(on_read)));
+  auto on_read = [result = std::move(result),
+                  finish = context_.disk_waiters.Track(std::move(finish))](auto records) mutable {
+    if (!records.ok()) return finish(records.status());
+    SetRecords(result, *std::move(records));
+    finish(std::move(result));
+  };
+  storage::Log& log = context_.replica.log();
+  if (spec.accepts_range && log.OffersRange(spec.from, end, spec.bytes_max)) {
+    return log.ReadRange(spec.from, end, spec.bytes_max, std::move(on_read));
+  }
+  log.Read(spec.from, end, spec.bytes_max, std::move(on_read));
 }
 
 void PartitionReader::ReadCommitted(

@@ -86,6 +86,7 @@ struct Heartbeat {
   Duration uptime{};
   // Absent from releases before 0.3.0, and with garam.degraded.ms=0.
   std::optional<NodeCondition> condition{};
+  bool has_slow_writes = false;  // See BackgroundBudget.
 
   friend bool operator==(const Heartbeat&, const Heartbeat&) = default;
 };

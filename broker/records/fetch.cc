@@ -74,7 +74,22 @@ class Fetch::SubWait : public std::enable_shared_from_this<SubWait> {
 
   void Read(const std::shared_ptr<Fetch>& fetch, std::vector<ReadSpec> specs) {
     End();
-    for (size_t i = 0; i < items_.size(); ++i) {
+    ReadFrom(0, fetch, std::move(specs));
+  }
+
+ private:
+  // Reads from the page cache are synchronous, so many partitions are read in several tasks.
+  void ReadFrom(size_t first, const std::shared_ptr<Fetch>& fetch, std::vector<ReadSpec> specs) {
+    constexpr size_t kBytesPerTask = 512 << 10;
+    size_t bytes = 0;
+    for (size_t i = first; i < items_.size(); ++i) {
+      if (bytes >= kBytesPerTask) {
+        return here_.PostBackground(
+            [self = shared_from_this(), i, fetch, specs = std::move(specs)]() mutable {
+              self->ReadFrom(i, fetch, std::move(specs));
+            });
+      }
+      bytes += std::min(report_.bytes[i], specs[i].bytes_max);
       auto done = [fetch, self = shared_from_this(),
                    index = items_[i].index](absl::StatusOr<ReadResult> result) mutable {
         if (self->local()) return fetch->OnRead(index, std::move(result));
@@ -87,7 +102,6 @@ class Fetch::SubWait : public std::enable_shared_from_this<SubWait> {
     }
   }
 
- private:
   size_t Count(size_t i) {
     const Item& item = items_[i];
     const absl::StatusOr<ReadForecast> forecast = item.partition->Forecast(item.spec);

@@ -50,8 +50,8 @@ void LogCopy::Ask(std::optional<CopyRequest::Piece> piece, CopyDone then) {
 template <class Result>
 void LogCopy::InPool(std::function<Result()> work, absl::AnyInvocable<void(Result) &&> then) {
   busy_ = true;
-  shard_.pool().Submit([self = shared_from_this(), &home = shard_.executor(),
-                        work = std::move(work), then = std::move(then)]() mutable {
+  shard_.pool().SubmitBulk([self = shared_from_this(), &home = shard_.executor(),
+                            work = std::move(work), then = std::move(then)]() mutable {
     auto result = std::make_shared<Result>(work());
     home.Post([self, then = std::move(then), result]() mutable {
       self->NotBusy();
@@ -119,16 +119,29 @@ void LogCopy::Next() {
   });
 }
 
+// A broker serves no client until it has the metadata. If another voter is down, the partition may
+// accept no writes until this copy ends.
+bool LogCopy::IsUrgent() const {
+  const auto is_down = [this](NodeId node) { return !shard_.IsUp(node); };
+  return replica_.group() == kMetadataGroup ||
+         std::ranges::any_of(replica_.core().configuration().VoterNodes(), is_down);
+}
+
 void LogCopy::AskForPiece(const storage::SegmentInstall::Piece& piece) {
   const size_t bytes = std::min(piece.bytes, kPieceBytesMax);
-  shard_.executor().PostAt(
-      shard_.copy_pacer().Reserve(bytes, shard_.now()),
-      [self = shared_from_this(), bytes, base_index = piece.base_index, position = piece.position] {
-        if (self->stopped_) return;
-        self->Ask(
-            CopyRequest::Piece{base_index, position, static_cast<uint32_t>(bytes)},
-            [&copy = *self](absl::StatusOr<CopyReply> reply) { copy.OnPiece(std::move(reply)); });
-      });
+  const CopyRequest::Piece request{piece.base_index, piece.position, static_cast<uint32_t>(bytes)};
+  auto ask = [self = shared_from_this(), request] {
+    if (self->stopped_) return;
+    self->Ask(request,
+              [&copy = *self](absl::StatusOr<CopyReply> reply) { copy.OnPiece(std::move(reply)); });
+  };
+  const bool is_urgent = IsUrgent();
+  shard_.executor().PostAt(shard_.copy_pacer().Reserve(bytes, shard_.now()),
+                           [self = shared_from_this(), is_urgent, bytes, ask] {
+                             if (is_urgent || self->stopped_) return ask();
+                             self->shard_.background().Run(BackgroundWork::kCopy, bytes, ask,
+                                                           self->from_);
+                           });
 }
 
 void LogCopy::OnPiece(absl::StatusOr<CopyReply> reply) {

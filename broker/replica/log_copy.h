@@ -45,6 +45,7 @@ class LogCopy final : public std::enable_shared_from_this<LogCopy> {
   void OnManifest(absl::StatusOr<CopyReply> reply);
   void OnBegun(absl::StatusOr<InstallPtr> install);
   void Next();
+  bool IsUrgent() const;
   void AskForPiece(const storage::SegmentInstall::Piece& piece);
   void ReleaseSlot();
   void OnPiece(absl::StatusOr<CopyReply> reply);

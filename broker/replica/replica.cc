@@ -218,10 +218,25 @@ void Replica::Drain() {
   unflushed_->CheckDoubt();
   events_.OnProgress();
   if (closed_) return;
+  QueueDelayedReads(
+      [this](const raft::ReadRequest& read) { return !events_.MayDelayCatchUp(read.peer); });
   core_->TrimTail(kTailBytesMax);
+  if (group_ != kMetadataGroup) AdaptToWriteLoad();
   ReportTail();
   shard_.catch_up_windows().Release(group_, core_->progress(), shard_.now());
   shard_.Touch(group_);
+}
+
+// With many writes, the next append usually carries the commit index before a notice is due, and
+// the memory of entries that no follower needs is reused while it is still in the processor's
+// cache.
+void Replica::AdaptToWriteLoad() {
+  const bool is_high = shard_.write_load().IsHigh(shard_.now());
+  core_->DelayCommitNotices(is_high && !shard_.serves_follower_reads());
+  if (!is_high) return;
+  LogIndex unneeded = core_->commit_index();
+  for (const auto& [node, peer] : core_->progress()) unneeded = std::min(unneeded, peer.written);
+  core_->EvictTail(unneeded);
 }
 
 // Once every Ready is carried out, the core and a healthy log end at the same entry. The core
@@ -250,7 +265,7 @@ void Replica::Carry(raft::Ready ready) {
   if (ready.has_log_write()) Persist(ready);
   if (ready.role) {
     if (ready.role->role == raft::Role::kCandidate) shard_.CountElection();
-    timed_.reset();
+    until_committed_.Cancel();
     events_.OnRole();
   }
   if (ready.commit) {
@@ -262,14 +277,16 @@ void Replica::Carry(raft::Ready ready) {
     DropPrefix();
     events_.OnCommitted(*ready.commit);
   }
-  for (const raft::ReadRequest& request : ready.reads) QueueRead(request);
+  for (const raft::ReadRequest& request : ready.reads) DelayOrQueueRead(request);
   if (ready.copy_from) copy_->Start(*ready.copy_from);
   if (ready.confirmed_round) events_.OnStillLeader(*ready.confirmed_round);
 }
 
 void Replica::TimeCommit(LogIndex commit) {
-  if (!timed_ || commit < timed_->first) return;
-  const Duration took = shard_.now() - std::exchange(timed_, std::nullopt)->second;
+  const std::optional<MonoTime> began = until_committed_.End(static_cast<uint64_t>(commit.value()));
+  if (!began) return;
+  if (*began < active_until_) shard_.NoteProducerWrite(*began);
+  const Duration took = shard_.now() - *began;
   shard_.append_times().Observe(took);
   ++commit_times_.count;
   commit_times_.sum += took;
@@ -384,12 +401,23 @@ void Replica::Persist(const raft::Ready& ready) {
   };
   if (std::ranges::any_of(ready.entries, needs_sync)) log_->Flush();
   if (!ready.entries.empty()) {
-    shard_.NoteWrite(ready.entries);
-    if (HasBatch(ready.entries)) active_until_ = shard_.now() + kActiveAfterBatch;
-    if (leads() && !timed_) timed_.emplace(ready.entries.back().index, shard_.now());
+    NoteAppended(ready, written >= ready.seq);
     events_.OnAppended(ready.entries);
   }
   if (written >= ready.seq) unflushed_->OnWritten(written);
+}
+
+void Replica::NoteAppended(const raft::Ready& ready, bool is_written) {
+  const MonoTime now = shard_.now();
+  const LogIndex last = ready.entries.back().index;
+  const bool catches_up = !leads() && last <= core_->commit_index();
+  shard_.NoteWrite(ready.entries, catches_up);
+  if (leads()) until_committed_.Begin(static_cast<uint64_t>(last.value()), now);
+  if (!HasBatch(ready.entries)) return;
+  active_until_ = now + kActiveAfterBatch;
+  if (leads() || catches_up) return;
+  if (is_written) return shard_.NoteProducerWrite(now);
+  until_written_.Begin(ready.seq, now);
 }
 
 void Replica::SetOptions(const storage::LogOptions& log, raft::Stage stage, bool unclean_election) {
@@ -404,6 +432,32 @@ Offset Replica::OffsetBefore(const std::vector<LogEntry>& entries) const {
     if (entry.kind == EntryKind::kBatch) return RecordBatchView(entry.bytes.data()).base_offset();
   }
   return log_->next_offset();
+}
+
+void Replica::DelayOrQueueRead(const raft::ReadRequest& request) {
+  if (!events_.MayDelayCatchUp(request.peer)) return QueueRead(request);
+  // The core has given up an earlier read for this follower. The new one takes its place.
+  const auto earlier = std::ranges::find(delayed_reads_, request.peer, &raft::ReadRequest::peer);
+  if (earlier != delayed_reads_.end()) {
+    *earlier = request;
+    return;
+  }
+  delayed_reads_.push_back(request);
+  auto step = [this, peer = request.peer] {
+    QueueDelayedReads([peer](const raft::ReadRequest& read) { return read.peer == peer; });
+    shard_.ScheduleTurnEnd();
+  };
+  shard_.background().Run(BackgroundWork::kCopy,
+                          log_->EstimateEntryBytes(request.from, request.bytes_max),
+                          lifetime_.Guard(step), request.peer);
+}
+
+void Replica::QueueDelayedReads(absl::FunctionRef<bool(const raft::ReadRequest&)> is_due) {
+  std::erase_if(delayed_reads_, [&](const raft::ReadRequest& read) {
+    if (!is_due(read)) return false;
+    QueueRead(read);
+    return true;
+  });
 }
 
 void Replica::QueueRead(const raft::ReadRequest& request) {
@@ -466,6 +520,8 @@ void Replica::Close(Task closed) {
 
 void Replica::OnWritten(uint64_t seq) {
   if (closed_) return;
+  if (const std::optional<MonoTime> began = until_written_.End(seq))
+    shard_.NoteProducerWrite(*began);
   unflushed_->OnWritten(seq);
   MarkDirty();
 }

@@ -17,10 +17,12 @@
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "broker/peers/peers.h"
 #include "broker/replica/tail_memory.h"
 #include "broker/replica/unflushed_flag.h"
+#include "broker/replica/write_timer.h"
 #include "common/clock.h"
 #include "common/ids.h"
 #include "common/lifetime.h"
@@ -71,6 +73,8 @@ class ReplicaEvents {
   // `bytes` of the log have been copied here from `from`: when more may be (see
   // ReplicationThrottle). Asked again then, with 0 bytes.
   virtual MonoTime CopyAgainAt(NodeId /*from*/, size_t /*bytes*/) { return {}; }
+  // Whether this leader may send old entries to `follower` slowly: no client waits for it.
+  virtual bool MayDelayCatchUp(NodeId /*follower*/) const { return false; }
   // This node led when the core gave `round` to whoever asked.
   virtual void OnStillLeader(uint64_t /*round*/) {}
 };
@@ -190,12 +194,16 @@ class Replica final : public storage::LogObserver {
 
  private:
   void Carry(raft::Ready ready);
+  void AdaptToWriteLoad();
   void CheckLogMatchesCore() const;
   void Persist(const raft::Ready& ready);
   void TimeCommit(LogIndex commit);
   void AskForReplacement();
   bool OthersHaveEverything() const;
   bool Postpone(NodeId from, raft::Append& append);
+  void NoteAppended(const raft::Ready& ready, bool is_written);
+  void DelayOrQueueRead(const raft::ReadRequest& request);
+  void QueueDelayedReads(absl::FunctionRef<bool(const raft::ReadRequest&)> is_due);
   void QueueRead(const raft::ReadRequest& request);
   TailMemory::Usage MeasureTail() const;
   void ReportTail();
@@ -221,9 +229,10 @@ class Replica final : public storage::LogObserver {
   TailMemory::Usage reported_;
   // The last append for which there was no room, without its entries, and its sender.
   std::optional<std::pair<NodeId, raft::Append>> postponed_;
-  std::optional<UnflushedFlag> unflushed_;  // Set by Attach.
-  // An append of ours as leader that is not committed yet, and when it was. One at a time.
-  std::optional<std::pair<LogIndex, MonoTime>> timed_;
+  std::optional<UnflushedFlag> unflushed_;        // Set by Attach.
+  std::vector<raft::ReadRequest> delayed_reads_;  // They wait for the BackgroundScheduler.
+  WriteTimer until_committed_;                    // On a leader, by log index.
+  WriteTimer until_written_;                      // On a follower, by the Ready's sequence number.
   CommitTimes commit_times_;
   TimerId replacement_timer_ = kNoTimer;  // Armed while damaged and not replaceable yet.
   Lifetime lifetime_;                     // Ended by Close.

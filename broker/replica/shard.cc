@@ -123,9 +123,17 @@ void Shard::ClearUnflushed(RaftGroupId group, std::string name, bool sync, Task 
   });
 }
 
-void Shard::NoteWrite(const std::vector<LogEntry>& entries) {
-  written_at_ = now();
-  appended_.fetch_add(PayloadBytes(entries), std::memory_order_relaxed);
+void Shard::NoteWrite(const std::vector<LogEntry>& entries, bool are_committed) {
+  const size_t bytes = PayloadBytes(entries);
+  appended_.fetch_add(bytes, std::memory_order_relaxed);
+  write_load_.Count(now());
+  if (are_committed) return env_.background_budget.OnCatchUpReceived(bytes, now());
+  unreported_bytes_ += bytes;
+}
+
+void Shard::NoteProducerWrite(MonoTime began) {
+  const MonoTime ended = now();
+  env_.background_budget.OnProducerWrite(std::exchange(unreported_bytes_, 0), ended - began, ended);
 }
 
 void Shard::Send(RaftGroupId group, raft::Outgoing outgoing) {

@@ -33,6 +33,8 @@
 #include "broker/replica/replication_throttle.h"
 #include "broker/replica/tail_memory.h"
 #include "broker/replica/witnesses.h"
+#include "broker/replica/write_load.h"
+#include "common/background/scheduler.h"
 #include "common/clock.h"
 #include "common/executor.h"
 #include "common/lifetime.h"
@@ -59,7 +61,8 @@ struct ShardEnv {
   storage::KvStore& kv;
   PeerStreams& streams;
   PeerControl& control;
-  ReplicationThrottle& throttle;  // Of all shards.
+  ReplicationThrottle& throttle;        // Of all shards.
+  BackgroundBudget& background_budget;  // Of all shards.
   uint64_t random_seed = 0;
   std::string boot_id;  // Of this run of the machine.
   size_t batch_cache_bytes = 0;
@@ -77,6 +80,7 @@ struct ShardEnv {
   storage::JournalOptions journal{};
   EventLog* event_log = nullptr;
   BlockingPool* compute_pool = nullptr;  // For heavy jobs. Null: they use `pool`.
+  bool serves_follower_reads = false;    // Leaders send consumers to followers (KIP-392).
 };
 
 class Shard {
@@ -102,6 +106,8 @@ class Shard {
   const std::string& boot_id() const { return env_.boot_id; }
   BatchCache& batch_cache() { return batch_cache_; }
   CommitPoints& commit_points() { return commit_points_; }
+  BackgroundScheduler& background() { return background_; }
+  BackgroundBudget& background_budget() { return env_.background_budget; }
   CopyPacer& copy_pacer() { return copy_pacer_; }
   CopySlots& copy_slots() { return copy_slots_; }
   // Whoever makes room in these two must have the turn end: it resumes what waits.
@@ -114,7 +120,7 @@ class Shard {
   const TransactionLimits& transaction_limits() const { return env_.transaction_limits; }
   PeerControl& control() { return env_.control; }
   storage::LogEnv log_env() {
-    return {env_.files, env_.kv, env_.pool, env_.executor, env_.clock, &journal_};
+    return {env_.files, env_.kv, env_.pool, env_.executor, env_.clock, &journal_, &background_};
   }
 
   void Add(Replica* replica);
@@ -161,9 +167,12 @@ class Shard {
   // Whether there was something to be handed over. Any thread.
   bool gave_leaderships() const { return gave_leaderships_.load(std::memory_order_relaxed); }
 
-  // Entries came to a log of this shard: now, and in the last second.
-  void NoteWrite(const std::vector<LogEntry>& entries);
-  bool WritesLately() const { return written_at_ && now() - *written_at_ < Millis(1000); }
+  // A replica has appended entries. `are_committed`: it is a follower that catches up.
+  void NoteWrite(const std::vector<LogEntry>& entries, bool are_committed);
+  const WriteLoad& write_load() const { return write_load_; }
+  bool serves_follower_reads() const { return env_.serves_follower_reads; }
+  // A write of producers' records that began at `began` is stored here, or committed.
+  void NoteProducerWrite(MonoTime began);
 
   // Elections that replicas of this shard stood for. Any thread.
   uint64_t elections() const { return elections_.load(std::memory_order_relaxed); }
@@ -207,6 +216,7 @@ class Shard {
                                   env_.id,
                                   env_.journal,
                                   ~env_.random_seed};
+  BackgroundScheduler background_{env_.background_budget, env_.executor, env_.clock};
   BatchCache batch_cache_;
   CommitPoints commit_points_{env_.executor, env_.pool, env_.kv};
   CopyPacer copy_pacer_;
@@ -229,7 +239,8 @@ class Shard {
   bool turn_end_scheduled_ = false;
   bool ending_turn_ = false;
   bool eviction_scheduled_ = false;
-  std::optional<MonoTime> written_at_;
+  WriteLoad write_load_;
+  size_t unreported_bytes_ = 0;  // Of producers, since the last NoteProducerWrite.
   bool handing_over_ = false;
   Task handed_over_;                 // Runs when the next is empty.
   std::set<RaftGroupId> still_led_;  // While handing over: drained, and led by replicas here.

@@ -28,9 +28,9 @@ void Scrubber::OnChecked(const absl::StatusOr<storage::LogCheck>& check) {
   // A replica that is damaged, or on its way out, sees to that itself.
   if (check.ok() && check->bytes > 0) {
     schedule_.Read(check->next, check->bytes, sweep_.now());
-  } else {
-    schedule_.GroupDone(sweep_.now());
+    return sweep_.StepAfterWork(BackgroundWork::kScrubbing, check->bytes, schedule_.due());
   }
+  schedule_.GroupDone(sweep_.now());
   sweep_.StepAt(schedule_.due());
 }
 

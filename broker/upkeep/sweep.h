@@ -15,6 +15,7 @@
 #include "absl/functional/any_invocable.h"
 #include "broker/partition/lifecycle/partition_set.h"
 #include "common/alarm.h"
+#include "common/background/scheduler.h"
 #include "common/clock.h"
 #include "common/executor.h"
 #include "common/lifetime.h"
@@ -29,6 +30,7 @@ class Sweep {
     std::vector<Executor*> executors;  // One per shard.
     const Clock& clock;
     const PartitionSet& partitions;
+    BackgroundScheduler& background;  // Of executor 0.
   };
 
   Sweep(const Env& env, std::function<void()> step)
@@ -43,6 +45,11 @@ class Sweep {
   // Schedules the next step for `when`, unless a step is already scheduled.
   void StepAt(MonoTime when) {
     if (!next_.set()) next_.ArmNoLaterThan(when);
+  }
+
+  // The same once the broker's budget allows `bytes` of background work.
+  void StepAfterWork(BackgroundWork work, size_t bytes, MonoTime when) {
+    env_.background.Run(work, bytes, lifetime_.Guard([this, when] { StepAt(when); }));
   }
 
   // Runs `work` on the partition's shard.

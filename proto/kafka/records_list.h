@@ -23,6 +23,13 @@ class RecordsList {
     slices_.push_back(std::move(slice));
   }
 
+  // Adds records that the sender takes from elsewhere. An empty slice marks their place, here and
+  // among the pieces of the encoded message.
+  void AddPlaceholder(size_t size_bytes) {
+    size_bytes_ += size_bytes;
+    slices_.emplace_back();
+  }
+
   const absl::InlinedVector<Bytes, 1>& slices() const { return slices_; }
   // Of all slices together.
   size_t size_bytes() const { return size_bytes_; }

@@ -164,7 +164,15 @@ void Writer::OptionalBytes(bool flexible, bool nullable, const std::optional<Byt
 void Writer::Records(bool flexible, const RecordsList& value) {
   if (value.size_bytes() >= kLengthMax) return Fail("records", "over 2 GiB", false);
   Length(flexible, value.size_bytes());
-  for (const Bytes& slice : value.slices()) Append(slice);
+  size_t placeholder_bytes = value.size_bytes();
+  for (const Bytes& slice : value.slices()) {
+    placeholder_bytes -= slice.size();
+    Append(slice);
+    if (!slice.empty()) continue;
+    Flush();
+    pieces_.emplace_back();
+  }
+  flushed_bytes_ += placeholder_bytes;
 }
 
 void Writer::Records(bool flexible, const Bytes& value) {

@@ -270,11 +270,8 @@ class DescriptorCache::CachedFile final : public File {
     return With(Effect::kNone, [&](File& file) { return file.Read(position, to, count); });
   }
   absl::StatusOr<std::optional<size_t>> TryRead(int64_t position, char* to, size_t count) override {
-    const std::optional<Table::Use> use = table_->BeginIfOpen(*slot_);
-    if (!use) return std::optional<size_t>();
-    absl::StatusOr<std::optional<size_t>> read = use->file->TryRead(position, to, count);
-    table_->End(*slot_, *use, Effect::kNone);
-    return read;
+    return IfOpen([&](File& file) { return file.TryRead(position, to, count); },
+                  std::optional<size_t>());
   }
   absl::Status Write(int64_t position, std::span<const std::string_view> pieces) override {
     return With(Effect::kWrote, [&](File& file) { return file.Write(position, pieces); });
@@ -301,6 +298,17 @@ class DescriptorCache::CachedFile final : public File {
     return With(Effect::kNone, [](File& file) { return file.ModifiedMs(); });
   }
   bool IsOpen() override { return table_->IsOpen(*slot_); }
+  bool IsCached(int64_t position, size_t count) override {
+    return IfOpen([&](File& file) { return file.IsCached(position, count); }, false);
+  }
+  std::optional<uint64_t> CacheVersion() override {
+    return IfOpen([](File& file) { return file.CacheVersion(); }, std::nullopt);
+  }
+  absl::StatusOr<std::optional<size_t>> TrySend(int socket, int64_t position,
+                                                size_t count) override {
+    return IfOpen([&](File& file) { return file.TrySend(socket, position, count); },
+                  std::optional<size_t>());
+  }
 
  private:
   using Effect = Table::Effect;
@@ -310,6 +318,16 @@ class DescriptorCache::CachedFile final : public File {
     ASSIGN_OR_RETURN(const Table::Use use, table_->Begin(slot_));
     auto result = call(*use.file);
     table_->End(*slot_, use, effect);
+    return result;
+  }
+
+  // Never opens a descriptor, so it does not block.
+  template <class Call>
+  std::invoke_result_t<Call, File&> IfOpen(Call call, std::invoke_result_t<Call, File&> otherwise) {
+    const std::optional<Table::Use> use = table_->BeginIfOpen(*slot_);
+    if (!use) return otherwise;
+    auto result = call(*use->file);
+    table_->End(*slot_, *use, Effect::kNone);
     return result;
   }
 

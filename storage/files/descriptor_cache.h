@@ -10,8 +10,8 @@
 //   calls fail with a transient error (IsPassing): it never reads another file of the same name.
 //
 // Threads:   any. A call to a file without a descriptor blocks, perhaps for the sync of another
-//            file; TryRead and IsOpen do not. Files that are in use are not closed, so the bound
-//            may be exceeded by one descriptor for each thread.
+//            file, unless File says that it never does. Files that are in use are not closed, so
+//            the bound may be exceeded by one descriptor for each thread.
 // Ownership: `files` outlives this and every File opened here. A File may outlive the cache. Names
 //            of open files must be changed only through the cache.
 #pragma once

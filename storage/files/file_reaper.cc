@@ -1,7 +1,6 @@
 #include "storage/files/file_reaper.h"
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -11,10 +10,8 @@
 namespace garam::storage {
 namespace {
 
-// Between two pieces: 100 MB/s. A disk that is told of freed blocks takes some 0.3 ms a MiB.
-constexpr Duration kPause = Millis(20);
-// When so many are due there is no time for pauses.
-constexpr std::ptrdiff_t kDueMax = 8;
+// Freeing a piece costs the disk about as much as writing this many bytes.
+constexpr size_t kPieceCostBytes = FileReaper::kPieceBytes / 8;
 constexpr Duration kUsersAgain = Millis(1000);
 
 // A file at or in `path` that takes more than one piece, and its path; null: there is none.
@@ -33,26 +30,31 @@ std::pair<std::string, std::shared_ptr<File>> FindLarge(FileSystem& fs, const st
   return {};
 }
 
+bool IsNearlyFull(FileSystem& fs, const std::string& directory) {
+  const absl::StatusOr<FileSystem::Space> space = fs.SpaceOf(directory);
+  return space.ok() && space->usable_bytes < space->total_bytes / 10;
+}
+
 }  // namespace
 
 void FileReaper::Reap(std::string path, Duration delay, std::weak_ptr<const void> users) {
-  Add(clock_.Mono() + delay, {std::move(path), nullptr, std::move(users)});
+  Add(env_.clock.Mono() + delay, {std::move(path), nullptr, std::move(users)});
 }
 
 void FileReaper::Free(std::shared_ptr<File> file, std::weak_ptr<const void> users) {
-  Add(clock_.Mono(), {"", std::move(file), std::move(users)});
+  Add(env_.clock.Mono(), {"", std::move(file), std::move(users)});
 }
 
 void FileReaper::Add(MonoTime due, Victim victim) {
-  if (stopping_) return;
+  if (lifetime_.ended()) return;
   waiting_.emplace(due, std::move(victim));
   Arm();
 }
 
 void FileReaper::Arm() {
-  home_.Cancel(std::exchange(timer_, kNoTimer));
-  if (freeing_ || stopping_ || waiting_.empty()) return;
-  timer_ = home_.PostAt(std::max(waiting_.begin()->first, next_piece_), [this] {
+  env_.home.Cancel(std::exchange(timer_, kNoTimer));
+  if (freeing_ || pausing_ || lifetime_.ended() || waiting_.empty()) return;
+  timer_ = env_.home.PostAt(std::max(waiting_.begin()->first, env_.clock.Mono()), [this] {
     timer_ = kNoTimer;
     FreeNext();
   });
@@ -62,13 +64,15 @@ void FileReaper::Arm() {
 void FileReaper::FreeNext() {
   Victim victim = std::move(waiting_.extract(waiting_.begin()).mapped());
   if (!victim.users.expired()) {
-    return Add(clock_.Mono() + kUsersAgain, std::move(victim));
+    return Add(env_.clock.Mono() + kUsersAgain, std::move(victim));
   }
   freeing_ = true;
-  pool_.Submit([this, victim = std::move(victim)]() mutable {
-    const bool gone = FreePiece(fs_, victim);
-    home_.Post(
-        [this, victim = std::move(victim), gone]() mutable { OnPiece(std::move(victim), gone); });
+  env_.pool.SubmitBulk([this, victim = std::move(victim)]() mutable {
+    const bool gone = FreePiece(env_.fs, victim);
+    const bool needs_space = !gone && IsNearlyFull(env_.fs, env_.directory);
+    env_.home.Post([this, victim = std::move(victim), gone, needs_space]() mutable {
+      OnPiece(std::move(victim), gone, needs_space);
+    });
   });
 }
 
@@ -83,33 +87,36 @@ bool FileReaper::FreePiece(FileSystem& fs, Victim& victim) {
     victim.file = std::move(file);
   }
   const absl::StatusOr<int64_t> size = victim.file->Size();
-  if (size.ok() && *size > kPieceBytes && victim.file->Truncate(*size - kPieceBytes).ok()) {
+  // The kernel zeroes the rest of a page, or of a folio of up to 2 MiB, that a truncation splits. A
+  // socket may still be sending those bytes (File::TrySend), so the new size is aligned.
+  if (size.ok() && *size > kPieceBytes &&
+      victim.file->Truncate((*size - 1) / kPieceBytes * kPieceBytes).ok()) {
     return false;
   }
   victim.file = nullptr;  // The rest goes with it.
   return victim.path.empty();
 }
 
-void FileReaper::OnPiece(Victim victim, bool gone) {
+void FileReaper::OnPiece(Victim victim, bool gone, bool needs_space) {
   freeing_ = false;
   if (stopped_) return std::exchange(stopped_, nullptr)();
   if (gone) return Arm();
-  const MonoTime now = clock_.Mono();
-  next_piece_ = IsBehind(now) ? now : now + kPause;
+  pausing_ = env_.background != nullptr && !needs_space;
   Add(MonoTime::min(), std::move(victim));  // It goes on before others.
-}
-
-bool FileReaper::IsBehind(MonoTime now) const {
-  return std::ssize(waiting_) > kDueMax && std::next(waiting_.begin(), kDueMax)->first <= now;
+  if (!pausing_) return;
+  env_.background->Run(BackgroundWork::kDeletion, kPieceCostBytes, lifetime_.Guard([this] {
+    pausing_ = false;
+    Arm();
+  }));
 }
 
 void FileReaper::Stop(Task stopped) {
-  stopping_ = true;
-  home_.Cancel(std::exchange(timer_, kNoTimer));
+  lifetime_.End();
+  env_.home.Cancel(std::exchange(timer_, kNoTimer));
   if (freeing_) {
     stopped_ = std::move(stopped);
   } else {
-    home_.Post(std::move(stopped));
+    env_.home.Post(std::move(stopped));
   }
 }
 

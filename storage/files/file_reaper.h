@@ -16,8 +16,10 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "common/background/scheduler.h"
 #include "common/clock.h"
 #include "common/executor.h"
+#include "common/lifetime.h"
 #include "storage/files/file_system.h"
 
 namespace garam::storage {
@@ -29,8 +31,16 @@ inline std::string GivenUpPath(std::string path) { return path.append(kGivenUpSu
 
 class FileReaper {
  public:
-  FileReaper(FileSystem& fs, BlockingPool& pool, Executor& home, const Clock& clock)
-      : fs_(fs), pool_(pool), home_(home), clock_(clock) {}
+  struct Env {
+    FileSystem& fs;
+    BlockingPool& pool;
+    Executor& home;
+    const Clock& clock;
+    BackgroundScheduler* background;  // Paces the pieces. Null: they follow each other at once.
+    const std::string& directory;     // Any on the disk. If that is nearly full, nothing is paced.
+  };
+
+  explicit FileReaper(const Env& env) : env_(env) {}
 
   // What is at most as large as that is freed at once.
   static constexpr int64_t kPieceBytes = 2 << 20;
@@ -54,19 +64,15 @@ class FileReaper {
   void Add(MonoTime due, Victim victim);
   void Arm();
   void FreeNext();
-  void OnPiece(Victim victim, bool gone);
-  bool IsBehind(MonoTime now) const;
+  void OnPiece(Victim victim, bool gone, bool needs_space);
 
-  FileSystem& fs_;
-  BlockingPool& pool_;
-  Executor& home_;
-  const Clock& clock_;
+  const Env env_;
   std::multimap<MonoTime, Victim> waiting_;  // By when they are due.
-  MonoTime next_piece_{};
   TimerId timer_ = kNoTimer;
   bool freeing_ = false;
-  bool stopping_ = false;
+  bool pausing_ = false;  // The scheduler will end the pause.
   Task stopped_;
+  Lifetime lifetime_;  // Ended by Stop.
 };
 
 // The paths in `dir` that were given up. Blocks.

@@ -2,7 +2,7 @@
 // unsynced bytes, tear writes and fail calls.
 //
 // Threads:   any; one File may be used by several threads at once. All calls may block, but for
-//            TryRead and IsOpen.
+//            TryRead, IsOpen and those about the page cache.
 // Errors:    Errc::kStorage. The code tells apart what a caller may treat differently:
 //            kResourceExhausted: no space or quota left, nothing else is wrong (IsDiskFull);
 //            kUnavailable: no descriptor or memory left, the same (IsPassing holds for both);
@@ -56,6 +56,17 @@ class File {
   // False when the next call would have to open the file again (storage/files/descriptor_cache.h).
   // Another thread may change that at any time, so it is only a hint.
   virtual bool IsOpen() { return true; }
+
+  // Whether every byte of the range is in the page cache.
+  virtual bool IsCached(int64_t position, size_t count) = 0;
+  // Changes when the page cache may have got bytes that were not written through this object: when
+  // a read has used the disk, or another writer has changed the file. It is 0 until then for a
+  // file that this object has created. Nothing: unknown at the moment.
+  virtual std::optional<uint64_t> CacheVersion() = 0;
+  // Sends as much of the range as the non-blocking `socket` takes, and returns how many bytes.
+  // Nothing unless IsCached. The socket refers to the cached pages until its peer has the bytes.
+  virtual absl::StatusOr<std::optional<size_t>> TrySend(int socket, int64_t position,
+                                                        size_t count) = 0;
 };
 
 // Holds a lock of another process out; released by its destructor, or when the process ends.

@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <sys/file.h>
+#include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/uio.h>
@@ -16,6 +17,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/status.h"
+#include "storage/files/page_cache.h"
 
 namespace garam::storage {
 namespace {
@@ -60,9 +62,11 @@ FileSystem::Space SpaceIn(const struct statvfs& about) {
 
 class PosixFile final : public File {
  public:
-  PosixFile(int fd, std::string path) : fd_(fd), path_(std::move(path)) {}
+  PosixFile(int fd, std::string path, bool is_new)
+      : fd_(fd), path_(std::move(path)), cache_(fd, is_new) {}
 
   absl::StatusOr<size_t> Read(int64_t position, char* to, size_t count) override {
+    const CacheVersionTracker::Reading reading(cache_);
     size_t done = 0;
     while (done < count) {
       const ssize_t n = Uninterrupted([&] {
@@ -76,6 +80,7 @@ class PosixFile final : public File {
   }
 
   absl::StatusOr<std::optional<size_t>> TryRead(int64_t position, char* to, size_t count) override {
+    const CacheVersionTracker::Reading reading(cache_);
     iovec target{to, count};
     const ssize_t n =
         Uninterrupted([&] { return ::preadv2(fd_.get(), &target, 1, position, RWF_NOWAIT); });
@@ -88,6 +93,7 @@ class PosixFile final : public File {
   }
 
   absl::Status Write(int64_t position, std::span<const std::string_view> pieces) override {
+    const CacheVersionTracker::Modifying modifying(cache_);
     std::vector<iovec> vectors;
     vectors.reserve(pieces.size());
     for (std::string_view piece : pieces) {
@@ -135,6 +141,7 @@ class PosixFile final : public File {
       errno = ENOSPC;
       return Error("allocate");
     }
+    const CacheVersionTracker::Modifying modifying(cache_);
     const int allocated =
         Uninterrupted([&] { return ::fallocate(fd_.get(), FALLOC_FL_KEEP_SIZE, position, count); });
     if (allocated == 0) return absl::OkStatus();
@@ -143,6 +150,7 @@ class PosixFile final : public File {
   }
 
   absl::Status Truncate(int64_t size) override {
+    const CacheVersionTracker::Modifying modifying(cache_);
     const int truncated = Uninterrupted([&] { return ::ftruncate(fd_.get(), size); });
     return truncated == 0 ? absl::OkStatus() : Error("truncate");
   }
@@ -159,6 +167,24 @@ class PosixFile final : public File {
     return int64_t{about.st_mtim.tv_sec} * 1000 + about.st_mtim.tv_nsec / 1'000'000;
   }
 
+  bool IsCached(int64_t position, size_t count) override {
+    return IsInPageCache(fd_.get(), position, count);
+  }
+
+  std::optional<uint64_t> CacheVersion() override { return cache_.Current(); }
+
+  absl::StatusOr<std::optional<size_t>> TrySend(int socket, int64_t position,
+                                                size_t count) override {
+    if (!IsCached(position, count)) return std::optional<size_t>();
+    off_t at = position;
+    const ssize_t n = Uninterrupted([&] { return ::sendfile(socket, fd_.get(), &at, count); });
+    if (n > 0) return std::optional(static_cast<size_t>(n));
+    if (n < 0 && errno == EAGAIN) return std::optional(size_t{0});
+    // The file has become shorter, or its file system does not support the call.
+    if (n == 0 || errno == EINVAL || errno == ENOSYS) return std::optional<size_t>();
+    return Error("send");
+  }
+
  private:
   absl::Status Error(const char* call) const {
     int error_number = errno;
@@ -171,6 +197,7 @@ class PosixFile final : public File {
 
   const Descriptor fd_;
   const std::string path_;
+  CacheVersionTracker cache_;
 };
 
 class PosixLock final : public FileLock {
@@ -193,7 +220,7 @@ absl::StatusOr<std::unique_ptr<File>> PosixFileSystem::Open(const std::string& p
   if (mode == Mode::kCreate) flags |= O_CREAT | O_EXCL;
   const int fd = Uninterrupted([&] { return ::open(path.c_str(), flags, kNewFileMode); });
   if (fd < 0) return PathError("open", path);
-  return std::make_unique<PosixFile>(fd, path);
+  return std::make_unique<PosixFile>(fd, path, mode == Mode::kCreate);
 }
 
 absl::Status PosixFileSystem::Rename(const std::string& from, const std::string& to) {

@@ -34,6 +34,11 @@ const SegmentPoint& SegmentIndex::FindIndex(LogIndex index) const {
   return *std::prev(after);
 }
 
+const SegmentPoint& SegmentIndex::FindPosition(int64_t position) const {
+  return *std::prev(std::ranges::upper_bound(rows_.begin() + 1, rows_.end(), position, {},
+                                             &SegmentPoint::position));
+}
+
 const SegmentPoint& SegmentIndex::FindTimestamp(int64_t timestamp_ms) const {
   auto after =
       std::lower_bound(rows_.begin() + 1, rows_.end(), timestamp_ms,

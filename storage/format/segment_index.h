@@ -28,6 +28,8 @@ class SegmentIndex {
   // The last row at or before the batch that holds `offset`, or the entry at `index`.
   const SegmentPoint& FindOffset(Offset offset) const;
   const SegmentPoint& FindIndex(LogIndex index) const;
+  // The last row at or before `position`; the first row if there is none.
+  const SegmentPoint& FindPosition(int64_t position) const;
   // The last row before which every timestamp is below `timestamp_ms`.
   const SegmentPoint& FindTimestamp(int64_t timestamp_ms) const;
   // Where the row after `row` is; nothing when `row` is in the last stretch.

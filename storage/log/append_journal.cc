@@ -37,15 +37,17 @@ struct Record {
   std::string_view bytes;
 };
 
-void EncodeRecord(uint64_t token, const WriteOp& op, std::string& to) {
-  const size_t at = to.size();
-  to.resize(at + kRecordHeaderBytes);
-  StoreBigEndian<uint64_t>(&to[at + 4], token);
-  StoreBigEndian<int64_t>(&to[at + 12], op.position);
-  StoreBigEndian<uint32_t>(&to[at + 20], static_cast<uint32_t>(op.bytes));
-  for (const Bytes& piece : op.pieces) to.append(piece.view());
-  GARAM_CHECK(to.size() - at == kRecordHeaderBytes + op.bytes, "{}", op.file->path());
-  StoreBigEndian<uint32_t>(&to[at], Crc32c(std::string_view(to).substr(at + 4)));
+// Adds the record's pieces to `to`. They share the bytes of `op`.
+void EncodeRecord(uint64_t token, const WriteOp& op, std::vector<Bytes>& to) {
+  MutableBuffer header(kRecordHeaderBytes);
+  StoreBigEndian<uint64_t>(header.data() + 4, token);
+  StoreBigEndian<int64_t>(header.data() + 12, op.position);
+  StoreBigEndian<uint32_t>(header.data() + 20, static_cast<uint32_t>(op.bytes));
+  uint32_t checksum = Crc32c({header.data() + 4, kRecordHeaderBytes - 4});
+  for (const Bytes& piece : op.pieces) checksum = Crc32c(piece.view(), checksum);
+  StoreBigEndian<uint32_t>(header.data(), checksum);
+  to.push_back(header.View(0, kRecordHeaderBytes));
+  to.insert(to.end(), op.pieces.begin(), op.pieces.end());
 }
 
 // Takes the next record from `rest`. Nothing: an incomplete write or older contents follow.
@@ -201,7 +203,7 @@ void AppendJournal::StartBatch() {
 }
 
 absl::Status AppendJournal::WriteBatch(Batch& batch) const {
-  std::string records;
+  std::vector<Bytes> records;
   KvBatch tokens;
   for (Append& append : batch.appends) {
     const WriteOp& op = append.job->ops.front();
@@ -216,11 +218,15 @@ absl::Status AppendJournal::WriteBatch(Batch& batch) const {
   if (batch.file == nullptr) return absl::OkStatus();
   if (batch.position == 0) RETURN_IF_ERROR(CreateFile(*batch.file));
   if (!tokens.empty()) RETURN_IF_ERROR(env_.kv.Write(tokens, /*sync=*/true));
-  batch.bytes = std::ssize(records);
+  std::vector<std::string_view> pieces;
+  pieces.reserve(records.size());
+  for (const Bytes& piece : records) {
+    pieces.push_back(piece.view());
+    batch.bytes += std::ssize(piece);
+  }
   RETURN_IF_ERROR(batch.file->Reserve(batch.position + batch.bytes, /*zeroed=*/false));
   ASSIGN_OR_RETURN(const std::shared_ptr<File> file, batch.file->Get());
-  const std::string_view bytes = records;
-  RETURN_IF_ERROR(file->Write(batch.position, {&bytes, 1}));
+  RETURN_IF_ERROR(file->Write(batch.position, pieces));
   return Mutated(Mutation::kJournalNotSynced) ? absl::OkStatus() : file->Sync();
 }
 

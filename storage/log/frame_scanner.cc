@@ -1,6 +1,8 @@
 #include "storage/log/frame_scanner.h"
 
 #include <algorithm>
+#include <cstring>
+#include <utility>
 
 #include "common/status.h"
 
@@ -38,17 +40,26 @@ FrameScanner::FrameScanner(File& file, IoMode mode, int64_t position, int64_t en
 std::string_view FrameScanner::Window() const {
   if (position_ < buffer_at_) return {};
   size_t skip = static_cast<size_t>(position_ - buffer_at_);
-  return skip >= buffer_.size() ? std::string_view() : std::string_view(buffer_).substr(skip);
+  return skip >= filled_ ? std::string_view()
+                         : std::string_view(buffer_.data() + skip, filled_ - skip);
 }
 
 absl::Status FrameScanner::Fill(size_t count) {
   const size_t left = static_cast<size_t>(std::max<int64_t>(0, end_ - position_));
   if (Window().size() >= std::min(count, left)) return absl::OkStatus();
   const size_t want = std::min(left, std::max(count, window_bytes_));
-  buffer_.resize(want);
+  const std::string_view kept = Window();
+  if (want > buffer_.capacity()) {
+    MutableBuffer larger(want);
+    std::ranges::copy(kept, larger.data());
+    buffer_ = std::move(larger);
+  } else if (!kept.empty()) {
+    std::memmove(buffer_.data(), kept.data(), kept.size());
+  }
   buffer_at_ = position_;
-  absl::StatusOr<size_t> got = ReadAt(file_, mode_, position_, buffer_.data(), want);
-  buffer_.resize(got.ok() ? *got : 0);
+  const absl::StatusOr<size_t> got = ReadAt(file_, mode_, position_ + std::ssize(kept),
+                                            buffer_.data() + kept.size(), want - kept.size());
+  filled_ = kept.size() + got.value_or(0);
   return got.status();
 }
 

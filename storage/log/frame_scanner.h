@@ -5,10 +5,11 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <string>
+#include <string_view>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "common/bytes.h"
 #include "storage/files/file_system.h"
 #include "storage/format/frame.h"
 
@@ -49,7 +50,8 @@ class FrameScanner {
   const int64_t end_;
   const size_t window_bytes_;
   int64_t position_;
-  std::string buffer_;
+  MutableBuffer buffer_;
+  size_t filled_ = 0;
   int64_t buffer_at_ = 0;
 };
 

@@ -225,6 +225,10 @@ absl::Status Log::Append(const LogEntry& entry) {
   if (frame.batch && segment.end.offset == segment.header.base_offset) {
     segment.first_timestamp_ms = RecordBatchView(frame.at).max_timestamp_ms();
   }
+  if (frame.batch) {
+    const int64_t position = segment.end.position;
+    segment.verified.Add(position, position + std::ssize(bytes), context_.env.clock.Mono());
+  }
   ends_.Append(frame);
   segment.end = ends_.appended().at;
   segment.last_term = entry.term;
@@ -328,6 +332,7 @@ absl::Status Log::Truncate(LogIndex from) {
   Segment& segment = active();
   GARAM_CHECK(!segment.sealed, "{}: truncation from entry {}", context_.dir, from.value());
   segment.rolled = false;
+  segment.verified.Clear();
   segment.end = end.at;
   segment.last_term =
       from > segment.header.base_index ? terms_->TermAt(from - 1) : segment.header.term_before;

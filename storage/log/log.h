@@ -69,6 +69,7 @@ namespace garam::storage {
 class Log {
  public:
   using ReadDone = absl::AnyInvocable<void(absl::StatusOr<std::vector<Bytes>>) &&>;
+  using RangeDone = absl::AnyInvocable<void(absl::StatusOr<std::optional<SegmentRange>>) &&>;
   using EntriesDone = absl::AnyInvocable<void(absl::StatusOr<std::vector<LogEntry>>) &&>;
   using BytesDone = absl::AnyInvocable<void(absl::StatusOr<Bytes>) &&>;
   using InstallDone = absl::AnyInvocable<void(const absl::Status&) &&>;
@@ -180,8 +181,13 @@ class Log {
   // written end) and `bytes_max`; the first one also above bytes_max. Private frames are skipped.
   // Empty if from == end. May stop early at the end of a segment. kOffsetOutOfRange outside
   // [start_offset(), written_offset()]; IsDamaged if the batch at `from` is not what was written.
-  // Calls `done` inside if everything is in memory, else later.
+  // Calls `done` inside if the bytes are few and in memory, else later.
   void Read(Offset from, Offset end, size_t bytes_max, ReadDone done);
+  // Whether ReadRange may be called, and is cheaper than Read for batches that go to a socket.
+  bool OffersRange(Offset from, Offset end, size_t bytes_max) const;
+  // As Read, for committed batches that stay in their file. It may stop earlier. The result is
+  // empty if the log's segments have changed meanwhile.
+  void ReadRange(Offset from, Offset end, size_t bytes_max, RangeDone done);
   // Written entries [from, last], at least one and then up to `bytes_max`. Below whole_from() only
   // those that compaction has kept. Completes as Read does.
   void ReadEntries(LogIndex from, LogIndex last, size_t bytes_max, EntriesDone done);
@@ -195,6 +201,8 @@ class Log {
   void FindMaxTimestampBatch(Offset end, BatchDone done);
   // About how many bytes lie in [from, end), by what is in memory.
   int64_t EstimateBytes(Offset from, Offset end) const;
+  // About how many bytes ReadEntries would return.
+  size_t EstimateEntryBytes(LogIndex from, size_t bytes_max) const;
 
   // Syncs and waits for everything that is in flight; then calls `done` once, on the executor.
   // Nothing of the log runs afterwards. No other call is allowed after this one.
@@ -236,17 +244,24 @@ class Log {
   static absl::StatusOr<Bytes> ReadPiece(SegmentFile& segment, int64_t position, size_t count);
   void TakeInstalled(RecoveredLog found);
 
+  // log_ranges.cc.
+  std::optional<SegmentRange> FindVerified(const Segment& segment, const ReadPlan& plan) const;
+  void EndAtIndexRow(const Segment& segment, ReadPlan& plan) const;
+
   // log_reads.cc.
+  SegmentPoint WrittenEndOf(const Segment& segment) const;
   SegmentView ViewOf(const Segment& segment) const;
   void AddView(ReadPlan& plan, const Segment& segment) const;
   size_t SegmentOfOffset(Offset offset) const;
   size_t SegmentOfIndex(LogIndex index) const;
+  std::shared_ptr<ReadPlan> PlanBatches(Offset from, Offset end, size_t bytes_max) const;
   std::shared_ptr<ReadPlan> PlanEntries(LogIndex from, LogIndex last, size_t bytes_max) const;
   void Run(std::shared_ptr<ReadPlan> plan, ResultDone done);
   void RunOnPool(std::shared_ptr<ReadPlan> plan, ResultDone done);
   void Finish(absl::StatusOr<ReadResult> result, ResultDone done);
   // Tells the observer of damage.
   absl::Status ReadFailed(const absl::Status& status);
+  void KeepCursor(const LogPoint& point);
   void KeepIndexes(const ReadResult& result);
   void TrimIndexes();
   enum class Rounding { kDown, kUp };  // To a row of the index.

@@ -51,7 +51,7 @@ void Log::ReadSegment(LogIndex base, int64_t position, size_t bytes_max, BytesDo
         absl::NotFoundError(absl::StrCat("no sealed segment begins at entry ", base.value())));
   }
   const size_t count = std::min(bytes_max, static_cast<size_t>(left));
-  pending_.Submit(
+  pending_.SubmitBulk(
       [file = segment.file, position, count] { return ReadPiece(*file, position, count); },
       std::move(done));
 }

@@ -153,6 +153,32 @@ absl::Status CollectFrames(const ReadPlan& plan, const SegmentView& view, Buffer
                    : Damaged(view, walk.at(), "the segment ends before the requested data");
 }
 
+// kRange. The batches pass through a window that stays in the processor's cache. `at` moves past
+// the verified frames, also if an error follows them.
+absl::Status VerifyBatches(const ReadPlan& plan, const SegmentView& view, File& file, IoMode mode,
+                           SegmentPoint& at, std::optional<SegmentRange>& range) {
+  FrameScanner scanner(file, mode, at.position, view.end_position, kScanWindowBytes);
+  while (at.position < view.end_position) {
+    Frame frame;
+    ASSIGN_OR_RETURN(FrameFound found, scanner.Peek(/*whole=*/false, &frame));
+    if (found != FrameFound::kFrame) return Damaged(view, at, "no frame begins here");
+    RETURN_IF_ERROR(CheckPlace(plan, view, at, frame));
+    if (BeyondEnd(plan, at, frame)) return absl::OkStatus();
+    if (range && (!frame.batch || range->size() + frame.size > plan.bytes_max)) break;
+    const bool is_wanted = Wanted(plan, at, frame);
+    if (is_wanted || !frame.batch) {
+      ASSIGN_OR_RETURN(found, scanner.Peek(/*whole=*/true, &frame));
+      if (found != FrameFound::kFrame) return Damaged(view, at, "the frame is incomplete");
+    }
+    if (is_wanted && !FrameChecksOut(frame)) return Damaged(view, at, "the checksum is wrong");
+    if (is_wanted && !range) range = SegmentRange{view.file, at, at};
+    at = at.After(frame);
+    scanner.Skip(frame);
+    if (is_wanted) range->end = at;
+  }
+  return range ? absl::OkStatus() : Damaged(view, at, "the segment ends before the requested data");
+}
+
 // kTimestamp and kMaxTimestamp: headers only; leaves the found batch's place in `found_at`.
 absl::StatusOr<std::optional<SegmentPoint>> SearchHeaders(const ReadPlan& plan,
                                                           const SegmentView& view, File& file,
@@ -269,6 +295,13 @@ absl::Status LogReader::ReadSegment(const ReadPlan& plan, const SegmentView& vie
     const bool some = !result.batches.empty() || !result.entries.empty();
     if (!collected.ok() && !(some && IsDamaged(collected))) return collected;
     result.stopped = {view.header.base_index, walk.at()};
+    return absl::OkStatus();
+  }
+  if (plan.kind == ReadPlan::Kind::kRange) {
+    result.stopped = {view.header.base_index, *view.start};
+    absl::Status verified = VerifyBatches(plan, view, *file, mode, result.stopped.at, result.range);
+    if (!result.range || (!verified.ok() && !IsDamaged(verified))) return verified;
+    result.bypasses_page_cache = !file->IsCached(result.range->end.position - 1, 1);
     return absl::OkStatus();
   }
   ASSIGN_OR_RETURN(std::optional<SegmentPoint> found,

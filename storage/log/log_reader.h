@@ -19,6 +19,7 @@
 #include "storage/log/frame_scanner.h"
 #include "storage/log/log_rows.h"
 #include "storage/log/segment.h"
+#include "storage/log/segment_range.h"
 
 namespace garam::storage {
 
@@ -36,6 +37,7 @@ struct SegmentView {
 struct ReadPlan {
   enum class Kind {
     kBatches,       // From the batch that holds `from` up to `end`.
+    kRange,         // The same up to the next private frame, verified and not kept in memory.
     kEntries,       // From entry `first` to `last`, but for those that compaction took away.
     kTimestamp,     // The first batch in [from, end) at or above `timestamp_ms`.
     kMaxTimestamp,  // Among the batches in [from, end) the first with the largest timestamp.
@@ -52,9 +54,11 @@ struct ReadPlan {
 };
 
 struct ReadResult {
-  std::vector<Bytes> batches;     // kBatches, kTimestamp, kMaxTimestamp (one at most).
-  std::vector<LogEntry> entries;  // kEntries.
-  int64_t max_timestamp_ms = -1;  // kMaxTimestamp.
+  std::vector<Bytes> batches;         // kBatches, kTimestamp, kMaxTimestamp (one at most).
+  std::vector<LogEntry> entries;      // kEntries.
+  int64_t max_timestamp_ms = -1;      // kMaxTimestamp.
+  std::optional<SegmentRange> range;  // kRange.
+  bool bypasses_page_cache = false;   // kRange: as in Segment.
   // Where the reading stopped: the next one may begin here.
   LogPoint stopped;
   // Indexes that were loaded on the way.

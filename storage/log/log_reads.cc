@@ -13,6 +13,15 @@ constexpr size_t kCursorsMax = 8;
 // A reader of old segments mostly stays in one; several readers, in a few.
 constexpr size_t kLoadedIndexesMax = 4;
 
+// Copying and verifying more would delay the other tasks of the event loop.
+constexpr size_t kInlineReadBytesMax = 256 << 10;
+
+bool IsLargeRead(const ReadPlan& plan) {
+  if (plan.bytes_max <= kInlineReadBytesMax) return false;
+  const SegmentView& view = plan.segments.front();
+  return !view.start || view.end_position - view.start->position > int64_t{kInlineReadBytesMax};
+}
+
 absl::Status OutOfRange(Offset from, Offset start, Offset end) {
   return MakeError(Errc::kOffsetOutOfRange, absl::StrCat("offset ", from.value(), " is outside [",
                                                          start.value(), ", ", end.value(), "]"));
@@ -34,14 +43,17 @@ size_t Log::SegmentOfIndex(LogIndex index) const {
   return found == segments_.begin() ? 0 : static_cast<size_t>(found - segments_.begin()) - 1;
 }
 
+SegmentPoint Log::WrittenEndOf(const Segment& segment) const {
+  if (segment.header.base_index < ends_.written().segment_base) return segment.end;
+  if (segment.header.base_index == ends_.written().segment_base) return ends_.written().at;
+  return FirstPoint(segment.header);
+}
+
 SegmentView Log::ViewOf(const Segment& segment) const {
   SegmentView view;
   view.file = segment.file;
   view.header = segment.header;
-  SegmentPoint end = segment.end;
-  if (segment.header.base_index == ends_.written().segment_base) end = ends_.written().at;
-  if (segment.header.base_index > ends_.written().segment_base) end = FirstPoint(segment.header);
-  view.end_position = end.position;
+  view.end_position = WrittenEndOf(segment).position;
   if (segment.sealed) view.index = segment.index;
   view.stamp = segment.index_stamp();
   return view;
@@ -63,6 +75,7 @@ void Log::AddView(ReadPlan& plan, const Segment& segment) const {
 }
 
 void Log::Run(std::shared_ptr<ReadPlan> plan, ResultDone done) {
+  if (IsLargeRead(*plan)) return RunOnPool(std::move(plan), std::move(done));
   plan->terms = terms_;
   absl::StatusOr<ReadResult> result = reader_.Execute(*plan, IoMode::kNoWait);
   if (!IsWouldBlock(result.status())) return Finish(std::move(result), std::move(done));
@@ -71,10 +84,11 @@ void Log::Run(std::shared_ptr<ReadPlan> plan, ResultDone done) {
 
 void Log::RunOnPool(std::shared_ptr<ReadPlan> plan, ResultDone done) {
   plan->terms = terms_;
-  pending_.Submit([this, plan = std::move(plan)] { return reader_.Execute(*plan, IoMode::kWait); },
-                  [this, done = std::move(done)](absl::StatusOr<ReadResult>&& read) mutable {
-                    Finish(std::move(read), std::move(done));
-                  });
+  pending_.SubmitBulk(
+      [this, plan = std::move(plan)] { return reader_.Execute(*plan, IoMode::kWait); },
+      [this, done = std::move(done)](absl::StatusOr<ReadResult>&& read) mutable {
+        Finish(std::move(read), std::move(done));
+      });
 }
 
 void Log::Finish(absl::StatusOr<ReadResult> result, ResultDone done) {
@@ -111,27 +125,36 @@ void Log::TrimIndexes() {
   }
 }
 
+void Log::KeepCursor(const LogPoint& point) {
+  cursors_.push_front(point);
+  if (cursors_.size() > kCursorsMax) cursors_.pop_back();
+}
+
+std::shared_ptr<ReadPlan> Log::PlanBatches(Offset from, Offset end, size_t bytes_max) const {
+  auto plan = std::make_shared<ReadPlan>();
+  plan->kind = ReadPlan::Kind::kBatches;
+  plan->from = from;
+  plan->end = std::min(end, written_offset());
+  plan->bytes_max = bytes_max;
+  AddView(*plan, *segments_[SegmentOfOffset(from)]);
+  return plan;
+}
+
 void Log::Read(Offset from, Offset end, size_t bytes_max, ReadDone done) {
   if (from < start_offset_ || from > written_offset()) {
     return std::move(done)(OutOfRange(from, start_offset_, written_offset()));
   }
   end = std::min(end, written_offset());
   if (from >= end) return std::move(done)(std::vector<Bytes>());
-  auto plan = std::make_shared<ReadPlan>();
-  plan->kind = ReadPlan::Kind::kBatches;
-  plan->from = from;
-  plan->end = end;
-  plan->bytes_max = bytes_max;
-  AddView(*plan, *segments_[SegmentOfOffset(from)]);
-  Run(std::move(plan), [this, from, end, bytes_max, cuts = truncations_,
-                        done = std::move(done)](absl::StatusOr<ReadResult> result) mutable {
-    // The file changed under the read: what it saw may be half of each.
-    if (cuts != truncations_) return Read(from, end, bytes_max, std::move(done));
-    if (!result.ok()) return std::move(done)(ReadFailed(result.status()));
-    cursors_.push_front(result->stopped);
-    if (cursors_.size() > kCursorsMax) cursors_.pop_back();
-    std::move(done)(std::move(result->batches));
-  });
+  Run(PlanBatches(from, end, bytes_max),
+      [this, from, end, bytes_max, cuts = truncations_,
+       done = std::move(done)](absl::StatusOr<ReadResult> result) mutable {
+        // The file changed under the read: what it saw may be half of each.
+        if (cuts != truncations_) return Read(from, end, bytes_max, std::move(done));
+        if (!result.ok()) return std::move(done)(ReadFailed(result.status()));
+        KeepCursor(result->stopped);
+        std::move(done)(std::move(result->batches));
+      });
 }
 
 std::shared_ptr<ReadPlan> Log::PlanEntries(LogIndex from, LogIndex last, size_t bytes_max) const {
@@ -266,6 +289,12 @@ int64_t Log::PositionOf(Offset offset, Rounding rounding) const {
                                          static_cast<double>(end.offset - base));
   }
   return before;
+}
+
+size_t Log::EstimateEntryBytes(LogIndex from, size_t bytes_max) const {
+  const Segment& segment = *segments_[SegmentOfIndex(from)];
+  const int64_t position = segment.index != nullptr ? segment.index->FindIndex(from).position : 0;
+  return std::min(bytes_max, static_cast<size_t>(segment.end.position - position));
 }
 
 // Never 0 where there is something: a fetch would wait for more, for good.

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "common/background/scheduler.h"
 #include "common/clock.h"
 #include "common/executor.h"
 #include "common/ids.h"
@@ -28,6 +29,7 @@ struct LogEnv {
   Executor& home;
   const Clock& clock;
   AppendJournal* journal = nullptr;  // The shard's. Null: the log always syncs its own segments.
+  BackgroundScheduler* background = nullptr;  // The shard's. Null: deletions are not paced.
 };
 
 struct LogOptions {
@@ -45,6 +47,8 @@ struct LogOptions {
   // When acknowledging before fsync: above this many unsynced bytes, writes go through the pool,
   // because the kernel may block a writer until the disk catches up.
   size_t inline_dirty_bytes_max = 16 << 20;
+  // A smaller read is cheaper to copy than to send as a SegmentRange.
+  size_t range_bytes_min = 64 << 10;
 };
 
 // A log's notifications to its owner. They run on the log's executor, never inside a call that the

@@ -25,13 +25,11 @@ class PendingWork {
   // after the log has been destroyed.
   template <class Work, class Done>
   void Submit(Work work, Done done) {
-    Begin();
-    pool_.Submit([this, work = std::move(work), done = std::move(done)]() mutable {
-      home_.Post([this, result = work(), done = std::move(done)]() mutable {
-        std::move(done)(std::move(result));
-        End();
-      });
-    });
+    pool_.Submit(CountedJob(std::move(work), std::move(done)));
+  }
+  template <class Work, class Done>
+  void SubmitBulk(Work work, Done done) {
+    pool_.SubmitBulk(CountedJob(std::move(work), std::move(done)));
   }
 
   // Count work that the caller schedules itself. End must be that work's last use of the log.
@@ -42,6 +40,17 @@ class PendingWork {
   void WhenIdle(Task idle);
 
  private:
+  template <class Work, class Done>
+  Task CountedJob(Work work, Done done) {
+    Begin();
+    return [this, work = std::move(work), done = std::move(done)]() mutable {
+      home_.Post([this, result = work(), done = std::move(done)]() mutable {
+        std::move(done)(std::move(result));
+        End();
+      });
+    };
+  }
+
   BlockingPool& pool_;
   Executor& home_;
   size_t count_ = 0;

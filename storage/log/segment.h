@@ -14,6 +14,7 @@
 #include "storage/format/frame.h"
 #include "storage/format/segment_index.h"
 #include "storage/log/segment_info.h"
+#include "storage/log/verified_ranges.h"
 
 namespace garam::storage {
 
@@ -76,6 +77,8 @@ struct Segment {
   size_t index_rows = 1;  // how many rows of `index` are in them (the first never needs to be).
   // Null for a sealed segment whose rows nobody asked for yet. Never changed once sealed.
   std::shared_ptr<SegmentIndex> index;
+  VerifiedRanges verified;
+  bool bypasses_page_cache = false;  // Bytes were not cached right after a read, as on ZFS.
 
   int64_t size_bytes() const {
     return end.position + (sealed ? static_cast<int64_t>(kFooterBytes) : 0);

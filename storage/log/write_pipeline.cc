@@ -22,7 +22,8 @@ WritePipeline::WritePipeline(const LogContext& context, PendingWork& pending, Lo
       mark_(mark),
       on_synced_(std::move(on_synced)),
       rows_(context.env.kv, context.identity.group),
-      reaper_(context.env.fs, context.env.pool, context.env.home, context.env.clock) {}
+      reaper_({context.env.fs, context.env.pool, context.env.home, context.env.clock,
+               context.env.background, context.dir}) {}
 
 void WritePipeline::Write() {
   if (MayWriteInline()) WriteInline();

@@ -81,6 +81,20 @@ class FakeFile final : public File {
     return node_->modified_ms;
   }
 
+  bool IsCached(int64_t, size_t) override {
+    std::lock_guard lock(fs_.mutex_);
+    return !fs_.reads_would_block_;
+  }
+
+  std::optional<uint64_t> CacheVersion() override {
+    std::lock_guard lock(fs_.mutex_);
+    return node_->cache_version;
+  }
+
+  absl::StatusOr<std::optional<size_t>> TrySend(int, int64_t, size_t) override {
+    return std::optional<size_t>();
+  }
+
  private:
   absl::Status Alive() const {
     return epoch_ == fs_.epoch_ ? absl::OkStatus() : IoError(EBADF, path_);
@@ -504,6 +518,7 @@ void FakeFileSystem::SetContent(const std::string& path, std::string content) {
   std::lock_guard lock(mutex_);
   Node& node = *names_.at(path);
   node.unsynced.clear();
+  ++node.cache_version;
   const auto size = static_cast<int64_t>(content.size());
   node.seen = node.durable = Image{std::move(content), size};
 }
@@ -511,6 +526,7 @@ void FakeFileSystem::SetContent(const std::string& path, std::string content) {
 void FakeFileSystem::FlipBit(const std::string& path, int64_t position, int bit) {
   std::lock_guard lock(mutex_);
   Node& node = *names_.at(path);
+  ++node.cache_version;
   const auto at = static_cast<size_t>(position);
   for (Image* image : {&node.seen, &node.durable}) {
     if (position >= image->size) continue;

@@ -64,7 +64,7 @@ class FakeFileSystem final : public FileSystem {
   void SetQuota(std::optional<int64_t> bytes_max);
   // What the files that are written from now on say of the time.
   void SetWallMs(int64_t now_ms);
-  // Whether TryRead says that it would have to wait.
+  // Whether TryRead says that it would have to wait, and IsCached is false.
   void SetReadsWouldBlock(bool would_block);
 
   // Damage and inspection, past all images; the path must exist.
@@ -96,6 +96,7 @@ class FakeFileSystem final : public FileSystem {
     Image durable;
     std::vector<UnsyncedWrite> unsynced;
     int64_t modified_ms = 0;
+    uint64_t cache_version = 0;  // Counts the damages.
   };
   using NodePtr = std::shared_ptr<Node>;
   // A name that was given or taken: what a folder's sync makes durable.

@@ -298,7 +298,8 @@ void NodeManager::Beat() {
   SampleContact();
   Heartbeat heartbeat{.digests = options_.leaders.DigestsOf(options_.self.node),
                       .uptime = options_.clock.Mono() - started_at_,
-                      .condition = options_.condition()};
+                      .condition = options_.condition(),
+                      .has_slow_writes = options_.has_slow_writes()};
   for (const auto& [node, peer] : peers_) {
     heartbeat.unheard = liveness_.Beat(node);
     control_->SendHeartbeat(node, heartbeat);

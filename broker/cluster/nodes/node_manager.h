@@ -79,6 +79,7 @@ class NodeManager final : public PeerEvents {
     EventLog* event_log = nullptr;
     // Called once for each round of heartbeats, which carry the result.
     std::function<std::optional<NodeCondition>()> condition = [] { return std::nullopt; };
+    std::function<bool()> has_slow_writes = [] { return false; };
     std::function<void(NodeId from, const Heartbeat&)> on_heartbeat = [](NodeId, const Heartbeat&) {
     };
   };

@@ -115,6 +115,10 @@ constexpr std::array kBrokerOptions = {
                  600000},
     ConfigOption{"replica.lag.time.max.ms", kLong, "30000",
                  "How long a replica may lag before it leaves the ISR", 1},
+    ConfigOption{"garam.background.min.bytes.per.second", kLong, "16000000",
+                 "The rate that copies, compaction, scrubbing and deletion keep even if they delay "
+                 "producers",
+                 1'000'000},
     ConfigOption{
         "garam.copy.bytes.per.second", kLong, "100000000",
         "The maximum rate at which a replica that is far behind copies segments; 0: no limit", 0},

@@ -185,6 +185,9 @@ class DataPartition final : public Partition,
   void OnCompacted(Offset before) override;
   void OnStillLeader(uint64_t round) override { writer_.OnStillLeader(round); }
   MonoTime CopyAgainAt(NodeId from, size_t bytes) override;
+  bool MayDelayCatchUp(NodeId follower) const override {
+    return leadership_.CommitsWithout(follower);
+  }
 
  private:
   void OnProducersReady();

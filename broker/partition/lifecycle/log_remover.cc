@@ -20,7 +20,8 @@ absl::Status ErrorOfRemoval(LeaveReason why) {
 LogRemover::LogRemover(Options options)
     : options_(std::move(options)),
       home_(*options_.shards[0]),
-      reaper_(home_.log_env().fs, home_.pool(), home_.executor(), home_.clock()),
+      reaper_({home_.log_env().fs, home_.pool(), home_.executor(), home_.clock(),
+               &home_.background(), options_.data_dir}),
       removals_(home_.executor(), home_.clock(), kRemovalsAtOnceMax) {}
 
 void LogRemover::Remove(RaftGroupId group) {

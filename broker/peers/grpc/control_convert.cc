@@ -112,6 +112,7 @@ void ToProto(const Heartbeat& from, control::Heartbeat& to) {
   to.set_failed_hash(from.digests.failed_hash);
   to.set_leaderless_hash(from.digests.leaderless_hash);
   to.set_unheard(from.unheard);
+  to.set_has_slow_writes(from.has_slow_writes);
   to.set_uptime_ms(static_cast<uint64_t>(std::chrono::duration_cast<Millis>(from.uptime).count()));
 }
 
@@ -120,7 +121,8 @@ Heartbeat FromProto(const control::Heartbeat& from) {
            from.leaderless_hash()},
           from.unheard(),
           BoundedMillis(static_cast<int64_t>(from.uptime_ms())),
-          ConditionIn(from)};
+          ConditionIn(from),
+          from.has_slow_writes()};
 }
 
 void ToProto(const LeaderState& from, control::LeaderState& to) {

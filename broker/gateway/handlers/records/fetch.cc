@@ -88,6 +88,7 @@ class FetchOperation : public std::enable_shared_from_this<FetchOperation> {
       : request_(std::move(request)),
         context_(std::move(context)),
         isolation_(isolation),
+        accepts_ranges_(request_->AcceptsRanges()),
         hints_(request_->broker(), request_->listener()) {}
 
   void Start(const FetchRequest& message) {
@@ -184,6 +185,7 @@ class FetchOperation : public std::enable_shared_from_this<FetchOperation> {
     spec.last_fetched_epoch = EpochOf(wish.last_fetched_epoch);
     spec.bytes_max = static_cast<size_t>(wish.bytes_max);
     spec.nearby = nearby;
+    spec.accepts_range = accepts_ranges_;
     absl::StatusOr<std::shared_ptr<Partition>> partition =
         request_->version() >= kFirstFetchWithTopicIds
             ? broker.Find(wish.key.topic_id, wish.key.partition)
@@ -197,7 +199,7 @@ class FetchOperation : public std::enable_shared_from_this<FetchOperation> {
       outcome.error = true;
       return outcome;
     }
-    outcome.has_records = !result->batches.empty();
+    outcome.has_records = result->bytes > 0;
     outcome.must_tell = result->diverging.has_value() || result->read_from != kNoNode;
     outcome.high_watermark = result->high_watermark.value();
     outcome.log_start_offset = result->log_start_offset.value();
@@ -265,6 +267,9 @@ class FetchOperation : public std::enable_shared_from_this<FetchOperation> {
       answer.diverging_epoch.end_offset = result->diverging->end_offset.value();
     }
     for (Bytes& batch : result->batches) answer.records->Add(std::move(batch));
+    if (result->range == nullptr) return;
+    answer.records->AddPlaceholder(result->bytes);
+    request_->AddRange(std::move(result->range));
   }
 
   void AppendError(FetchResponse::PartitionData& answer, const FetchKey& key,
@@ -288,6 +293,7 @@ class FetchOperation : public std::enable_shared_from_this<FetchOperation> {
   const RequestPtr request_;
   const FetchSessions::Context context_;
   const Isolation isolation_;
+  const bool accepts_ranges_;
   LeaderHints hints_;
   std::shared_ptr<Fetch> fetch_;
   bool reads_without_leader_ = false;  // Some partition is read-only.

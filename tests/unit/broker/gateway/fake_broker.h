@@ -292,6 +292,7 @@ class FakeBroker final : public Broker {
   size_t shard_count() const override { return executors_.size(); }
   Executor& executor(size_t shard) override { return *executors_[shard]; }
   FakeBlockingPool& heavy_pool(size_t = 0) override { return pool_; }
+  BlockingPool& disk_pool() override { return pool_; }
 
   std::shared_ptr<const MetadataImage> image() const override { return image_; }
   std::set<NodeId> live_brokers() const override { return live; }

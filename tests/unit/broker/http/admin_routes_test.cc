@@ -27,6 +27,7 @@ class FakeBroker final : public Broker {
   size_t shard_count() const override { return 1; }
   Executor& executor(size_t) override { return executor_; }
   BlockingPool& heavy_pool(size_t) override { return pool_; }
+  BlockingPool& disk_pool() override { return pool_; }
   std::shared_ptr<const MetadataImage> image() const override { return image_; }
   std::set<NodeId> live_brokers() const override { return live_; }
   std::string cluster_problem() const override { return ""; }

@@ -23,7 +23,8 @@ class FakeSink final : public AnswerSink {
  public:
   void OnFinished(Request& request) override {
     finished = true;
-    for (const Bytes& piece : request.TakeFrame()) frame += piece.view();
+    const ResponseFrame response = request.TakeFrame();
+    for (const Bytes& piece : response.pieces) frame += piece.view();
   }
   void CloseBecause(std::string_view why) override { closed = std::string(why); }
   void SetBlocking(Request&, bool blocks) override { blocking = blocks; }

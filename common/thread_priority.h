@@ -1,0 +1,17 @@
+// Tells the kernel how urgent a thread's work is (docs/design/scheduling.md#threads). None of the
+// priorities needs a privilege. If the kernel refuses one, the thread keeps the priority it had.
+#pragma once
+
+namespace garam {
+
+enum class ThreadPriority {
+  kNormal,
+  kPrompt,  // When it wakes, it preempts normal threads. Its share of the CPU is normal.
+  kBulk,    // When it wakes, it preempts no thread. Its share of the CPU is normal.
+  kIdle,    // It runs when no other thread wants to.
+};
+
+// Applies to the calling thread, and to the threads that it starts afterwards.
+void SetThreadPriority(ThreadPriority priority);
+
+}  // namespace garam

@@ -1,0 +1,85 @@
+// Log: reads that return a range of a segment file instead of its bytes.
+#include <algorithm>
+#include <utility>
+
+#include "storage/log/log.h"
+
+namespace garam::storage {
+namespace {
+
+// The last known point between frames that is at or before both `position` and `offset`.
+SegmentPoint LastPointBefore(const SegmentIndex& index, const SegmentPoint& written_end,
+                             int64_t position, Offset offset) {
+  if (written_end.position <= position && written_end.offset <= offset) return written_end;
+  const SegmentPoint& by_position = index.FindPosition(std::min(position, written_end.position));
+  return by_position.offset <= offset ? by_position : index.FindOffset(offset);
+}
+
+}  // namespace
+
+bool Log::OffersRange(Offset from, Offset end, size_t bytes_max) const {
+  end = std::min(end, written_offset());
+  if (from < start_offset_ || from >= end || bytes_max < context_.options.range_bytes_min) {
+    return false;
+  }
+  const Segment& segment = *segments_[SegmentOfOffset(from)];
+  // The gaps of a compacted segment would end each range after a few batches.
+  if (segment.compacted || segment.bypasses_page_cache) return false;
+  if (segment.index == nullptr) return true;
+  const SegmentPoint& last =
+      end >= segment.end.offset ? segment.end : segment.index->FindOffset(end);
+  return last.position - segment.index->FindOffset(from).position >=
+         static_cast<int64_t>(context_.options.range_bytes_min);
+}
+
+// The pages may have been evicted. SegmentRange::TrySend notices that.
+std::optional<SegmentRange> Log::FindVerified(const Segment& segment, const ReadPlan& plan) const {
+  const std::optional<SegmentPoint>& begin = plan.segments.front().start;
+  if (segment.index == nullptr || !begin || begin->offset != plan.from) return std::nullopt;
+  const int64_t limit =
+      std::min(begin->position + static_cast<int64_t>(plan.bytes_max),
+               segment.verified.EndFrom(begin->position, context_.env.clock.Mono()));
+  const SegmentPoint end = LastPointBefore(*segment.index, WrittenEndOf(segment), limit, plan.end);
+  const auto bytes_min = static_cast<int64_t>(context_.options.range_bytes_min / 2);
+  if (end.position - begin->position <= bytes_min) return std::nullopt;
+  return SegmentRange{segment.file, *begin, end, segment.verified.cache_version()};
+}
+
+// The next read can use verified bytes only if it knows its position without reading the file.
+void Log::EndAtIndexRow(const Segment& segment, ReadPlan& plan) const {
+  const std::optional<SegmentPoint>& begin = plan.segments.front().start;
+  if (segment.index == nullptr || !begin) return;
+  const int64_t limit = begin->position + static_cast<int64_t>(plan.bytes_max);
+  const SegmentPoint end = LastPointBefore(*segment.index, WrittenEndOf(segment), limit, plan.end);
+  if (limit < WrittenEndOf(segment).position && end.offset > plan.from) plan.end = end.offset;
+}
+
+void Log::ReadRange(Offset from, Offset end, size_t bytes_max, RangeDone done) {
+  const SegmentPtr& segment = segments_[SegmentOfOffset(from)];
+  std::shared_ptr<ReadPlan> plan = PlanBatches(from, end, bytes_max);
+  plan->kind = ReadPlan::Kind::kRange;
+  const std::shared_ptr<File> file = segment->file->GetIfOpen();
+  const std::optional<uint64_t> version = file != nullptr ? file->CacheVersion() : std::nullopt;
+  if (version) {
+    segment->verified.SetCacheVersion(*version);
+    if (std::optional<SegmentRange> range = FindVerified(*segment, *plan)) {
+      KeepCursor({segment->header.base_index, range->end});
+      return std::move(done)(std::move(range));
+    }
+  }
+  EndAtIndexRow(*segment, *plan);
+  RunOnPool(std::move(plan), [this, segment, version, changes = truncations_,
+                              done = std::move(done)](absl::StatusOr<ReadResult> result) mutable {
+    if (changes != truncations_) return std::move(done)(std::optional<SegmentRange>());
+    if (!result.ok()) return std::move(done)(ReadFailed(result.status()));
+    KeepCursor(result->stopped);
+    segment->bypasses_page_cache = result->bypasses_page_cache;
+    if (result->range && version == segment->verified.cache_version()) {
+      segment->verified.Add(result->range->begin.position, result->range->end.position,
+                            context_.env.clock.Mono());
+    }
+    std::move(done)(std::move(result->range));
+  });
+}
+
+}  // namespace garam::storage

@@ -1,0 +1,38 @@
+#include "storage/log/segment_range.h"
+
+#include <string_view>
+
+#include "absl/strings/str_cat.h"
+#include "common/status.h"
+#include "storage/log/frame_scanner.h"
+
+namespace garam::storage {
+
+absl::StatusOr<std::optional<size_t>> SegmentRange::TrySend(int socket, size_t skipped,
+                                                            size_t count) const {
+  const std::shared_ptr<File> open = file->GetIfOpen();
+  if (open == nullptr || (cache_version && open->CacheVersion() != cache_version))
+    return std::optional<size_t>();
+  return open->TrySend(socket, begin.position + static_cast<int64_t>(skipped), count);
+}
+
+absl::StatusOr<Bytes> SegmentRange::Load() const {
+  ASSIGN_OR_RETURN(const std::shared_ptr<File> open, file->Get());
+  MutableBuffer buffer(size());
+  ASSIGN_OR_RETURN(const size_t count,
+                   ReadAt(*open, IoMode::kWait, begin.position, buffer.data(), size()));
+  std::string_view rest(buffer.data(), count);
+  SegmentPoint at = begin;
+  Frame frame;
+  while (PeekFrame(rest, /*last=*/true, &frame) == FrameFound::kFrame && frame.batch &&
+         frame.size <= rest.size() && FrameChecksOut(frame)) {
+    at = at.After(frame);
+    rest.remove_prefix(frame.size);
+  }
+  // The point's checksum covers the offsets and epochs, which a batch's CRC does not.
+  if (at.position == end.position && at.checksum == end.checksum) return buffer.View(0, count);
+  return MakeError(Errc::kCorruptRecord, absl::StrCat(file->path(), " is damaged between bytes ",
+                                                      begin.position, " and ", end.position));
+}
+
+}  // namespace garam::storage

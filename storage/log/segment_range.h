@@ -1,0 +1,35 @@
+// Consecutive verified batches in a segment file, which a socket can send from the page cache
+// without a copy. The file is not freed while a range refers to it, even if its log has deleted or
+// compacted it.
+//
+// Threads: any.
+#pragma once
+
+#include <cstddef>
+#include <memory>
+#include <optional>
+
+#include "absl/status/statusor.h"
+#include "common/bytes.h"
+#include "storage/format/frame.h"
+#include "storage/log/segment.h"
+
+namespace garam::storage {
+
+struct SegmentRange {
+  std::shared_ptr<SegmentFile> file;
+  SegmentPoint begin;
+  SegmentPoint end;
+  // Set if the bytes were verified before the read that returned them: the File::CacheVersion then.
+  std::optional<uint64_t> cache_version{};
+
+  size_t size() const { return static_cast<size_t>(end.position - begin.position); }
+
+  // As File::TrySend, for `count` bytes after the first `skipped` of the range. Also nothing if the
+  // cache version has changed.
+  absl::StatusOr<std::optional<size_t>> TrySend(int socket, size_t skipped, size_t count) const;
+  // Reads and verifies the whole range. Blocks. IsDamaged if the file has other bytes now.
+  absl::StatusOr<Bytes> Load() const;
+};
+
+}  // namespace garam::storage
