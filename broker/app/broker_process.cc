@@ -42,7 +42,7 @@ const MetricFamily kMemoryLimit{
      "process_resident_memory_bytes / garam_memory_limit_bytes > 0.9"}};
 
 // How many syncs run side by side; threads are started when first needed.
-constexpr size_t kPoolThreads = 8;
+constexpr size_t kPoolThreads = 32;
 constexpr size_t kPoolThreadsPerShard = 2;
 
 // Where it cannot be read, every start counts as another run of the machine: that costs a handshake

@@ -21,12 +21,17 @@ namespace {
 
 // For a larger append, writing the bytes twice costs more than the fsync.
 constexpr size_t kAppendBytesMax = 64 << 10;
+// The same limit while the waiting logs are so few that their fsyncs can run side by side.
+constexpr size_t kFewLogsAppendBytesMax = 24 << 10;
+constexpr size_t kFewLogsMax = 24;
 // Bounds a batch, and so the amount by which a file exceeds JournalOptions::file_bytes.
 constexpr int64_t kBatchBytesMax = 16 << 20;
 // Bounds the part of each log that a start after a crash has to scan.
 constexpr Millis kFileAgeMax{10'000};
-// Leaves most of the pool to appends and reads.
+// A checkpoint leaves most of the disk to appends. But it must end before the other file is full,
+// and concurrent fsyncs share the file system's commits.
 constexpr size_t kCheckpointSyncsMax = 4;
+constexpr size_t kUrgentCheckpointSyncsMax = 24;
 
 // A record: checksum of the rest (4), token (8), position in the segment (8), size (4), bytes.
 constexpr size_t kRecordHeaderBytes = 24;
@@ -162,7 +167,9 @@ bool AppendJournal::Accepts(size_t bytes) const {
     return false;
   }
   // The last batch counts, or every burst would begin with fsyncs of its own.
-  if (direct_syncs_ + waiting_.size() + last_batch_size_ + 1 < options_.logs_min) return false;
+  const size_t logs = direct_syncs_ + waiting_.size() + last_batch_size_ + 1;
+  if (logs < options_.logs_min || (logs <= kFewLogsMax && bytes > kFewLogsAppendBytesMax))
+    return false;
   const JournalFile& file = files_[current_];
   return !file.closed && !file.kept && env_.clock.Mono() >= paused_until_;
 }
@@ -285,6 +292,8 @@ void AppendJournal::CloseCurrent() {
 // Frees the closed files that no log needs, and asks the next logs of the others to sync.
 void AppendJournal::ContinueCheckpoint() {
   std::vector<std::function<void()>> requests;
+  const bool is_urgent = current().size > options_.file_bytes / 16;
+  const size_t syncs_max = is_urgent ? kUrgentCheckpointSyncsMax : kCheckpointSyncsMax;
   for (JournalFile& file : files_) {
     if (!file.closed) continue;
     if (!file.kept && (file.logs.empty() || Mutated(Mutation::kJournalReusedEarly))) {
@@ -292,7 +301,7 @@ void AppendJournal::ContinueCheckpoint() {
       file.size = 0;
     }
     for (auto& [group, request_sync] : file.logs) {
-      if (requested_.size() >= kCheckpointSyncsMax) break;
+      if (requested_.size() >= syncs_max) break;
       if (requested_.insert(group).second) requests.push_back(request_sync);
     }
   }

@@ -11,9 +11,8 @@
 namespace garam::storage {
 namespace {
 
-// Larger jobs gain less from blocks written ahead than the extra write costs (measured: from 128
-// KiB up the throughput falls by a third).
-constexpr size_t kZeroedJobBytesMax = 64 << 10;
+// For a larger job, writing the blocks twice costs more throughput than it saves latency.
+constexpr size_t kZeroedJobBytesMax = 8 << 10;
 
 }  // namespace
 
