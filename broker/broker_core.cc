@@ -243,8 +243,7 @@ void BrokerCore::MakeShards(PeerControl& control, PeerStreams& streams) {
                  env_.folder.path(),
                  {config_.journal_logs_min, config_.journal_file_bytes},
                  &event_log_,
-                 &compute_pool_,
-                 config_.rack_aware_reads}));
+                 &compute_pool_}));
     shards_.back()->SetProducerExpiration(config_.producer_expiration);
   }
 }
@@ -366,8 +365,8 @@ void BrokerCore::OnCopyAsked(const CopyRequest& request, CopyDone done) {
     return std::move(done)(MakeError(Errc::kNotLeader, "the partition is not on this broker"));
   }
   shards_[partition->shard()]->executor().Post(
-      [partition, piece = request.piece, done = std::move(done)]() mutable {
-        partition->GiveCopy(piece, std::move(done));
+      [partition, request, done = std::move(done)]() mutable {
+        partition->GiveCopy(request, std::move(done));
       });
 }
 

@@ -36,6 +36,8 @@ class BlockingPool {
   virtual void Submit(Task job) = 0;
   // The same for reads, copies and deletions, which must not delay producers' writes and syncs.
   virtual void SubmitBulk(Task job) { Submit(std::move(job)); }
+  // The same for bulk work that does not wait for the disk, such as verifying cached bytes.
+  virtual void SubmitCompute(Task job) { Submit(std::move(job)); }
   // The same for work that nobody waits for: it gives way to everything else on the machine.
   virtual void SubmitBackground(Task job) { Submit(std::move(job)); }
 };

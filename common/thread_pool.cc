@@ -2,6 +2,7 @@
 
 #include <pthread.h>
 
+#include <algorithm>
 #include <utility>
 
 namespace garam {
@@ -10,6 +11,8 @@ ThreadPool::ThreadPool(const std::string& name, size_t threads_max, size_t backg
                        ThreadPriority priority)
     : normal_{name, threads_max, priority},
       bulk_{name + "-blk", threads_max, ThreadPriority::kBulk},
+      compute_{name + "-cpu", std::max(1U, std::thread::hardware_concurrency()),
+               ThreadPriority::kBulk},
       background_{name + "-bg", background_threads_max, ThreadPriority::kIdle} {}
 
 ThreadPool::~ThreadPool() { Stop(); }
@@ -33,6 +36,7 @@ void ThreadPool::SubmitTo(Lane& lane, Task job) {
 void ThreadPool::Stop() {
   Stop(normal_);
   Stop(bulk_);
+  Stop(compute_);
   Stop(background_);
 }
 
@@ -54,9 +58,13 @@ void ThreadPool::Lane::CountBusyTime() {
 }
 
 Duration ThreadPool::busy_time() {
-  std::lock_guard lock(normal_.mutex);
-  normal_.CountBusyTime();
-  return normal_.busy_time;
+  Duration sum{};
+  for (Lane* const lane : {&normal_, &bulk_}) {
+    std::lock_guard lock(lane->mutex);
+    lane->CountBusyTime();
+    sum += lane->busy_time;
+  }
+  return sum;
 }
 
 void ThreadPool::Run(Lane& lane, std::condition_variable& wakeup) {

@@ -1,6 +1,6 @@
 // The production BlockingPool: a fixed number of threads, each started when work first needs it.
-// Bulk jobs have as many threads of their own. Background work also has its own, which run when no
-// other thread of the machine wants to.
+// Each kind of job has threads of its own. Those for background work run when no other thread of
+// the machine wants to.
 //
 // Threads:   Submit from any; Stop from the owner's, not from a job.
 // Ownership: the owner calls Stop (the destructor does) before what the jobs use goes away.
@@ -22,7 +22,7 @@ namespace garam {
 
 class ThreadPool final : public BlockingPool {
  public:
-  // `name` is the threads', 12 characters at most; the numbers are above 0. `priority` is that of
+  // `name` is the threads', 11 characters at most; the numbers are above 0. `priority` is that of
   // the threads for Submit.
   ThreadPool(const std::string& name, size_t threads_max, size_t background_threads_max = 1,
              ThreadPriority priority = ThreadPriority::kNormal);
@@ -33,11 +33,12 @@ class ThreadPool final : public BlockingPool {
   // Jobs start in the order of Submit. After Stop a job is destroyed without being run.
   void Submit(Task job) override { SubmitTo(normal_, std::move(job)); }
   void SubmitBulk(Task job) override { SubmitTo(bulk_, std::move(job)); }
+  void SubmitCompute(Task job) override { SubmitTo(compute_, std::move(job)); }
   void SubmitBackground(Task job) override { SubmitTo(background_, std::move(job)); }
   // Runs what was submitted, then joins every thread. Idempotent.
   void Stop();
 
-  // Time that jobs have taken so far, those of bulk and background work left out. Any thread.
+  // Time that jobs have taken so far, for Submit and SubmitBulk. Any thread.
   Duration busy_time();
   size_t threads_max() const { return normal_.threads_max; }
 
@@ -67,6 +68,7 @@ class ThreadPool final : public BlockingPool {
 
   Lane normal_;
   Lane bulk_;
+  Lane compute_;
   Lane background_;
 };
 

@@ -96,8 +96,6 @@ class Core {
   void SetStage(Stage stage, MonoTime now);
   // min.insync.replicas. It only decides whether a degraded leader is replaced.
   void SetMinIsr(size_t min_isr) { options_.min_isr = min_isr; }
-  // Selects Timing::delayed_commit_notice instead of Timing::commit_notice.
-  void DelayCommitNotices(bool delays) { options_.delays_commit_notices = delays; }
   void SetUncleanElection(bool unclean) { options_.unclean_election = unclean; }
   // An operator's request: the next election may be unclean. Ends as soon as a leader is known, and
   // after kUncleanRequestDuration. Ignored while a leader is known.
@@ -388,7 +386,6 @@ class Core {
   void MaybeFinishTransfer();
   void Nudge(NodeId node, MonoTime now);
   void Hold(Progress& peer, Duration wait, MonoTime now);
-  MonoTime CommitNoticeDue() const;
   bool NeedsCommitNotice(NodeId node, const Progress& peer) const;
   void TickLeader(MonoTime now);
   bool Outstanding(NodeId node, const Progress& peer) const;

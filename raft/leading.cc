@@ -381,12 +381,6 @@ bool Core::Outstanding(NodeId node, const Progress& peer) const {
          MatchOf(node) < last_index() || peer.commit < commit_;
 }
 
-MonoTime Core::CommitNoticeDue() const {
-  const Timing& timing = options_.timing;
-  return leading().commit_moved_at +
-         (options_.delays_commit_notices ? timing.delayed_commit_notice : timing.commit_notice);
-}
-
 bool Core::NeedsCommitNotice(NodeId node, const Progress& peer) const {
   if (Mutated(Mutation::kSleepUntold)) return false;
   return peer.state == PeerState::kReplicate && StateOf(node) == NodeState::kUp &&
@@ -409,7 +403,8 @@ std::optional<MonoTime> Core::LeaderDeadline() const {
   if (leader.resign_at) consider(*leader.resign_at);
   if (leader.witnesses.tell_again_at) consider(*leader.witnesses.tell_again_at);
   for (const auto& [node, peer] : leader.progress) {
-    if (NeedsCommitNotice(node, peer)) consider(CommitNoticeDue());
+    if (NeedsCommitNotice(node, peer))
+      consider(leader.commit_moved_at + options_.timing.commit_notice);
     if (peer.retry_at && Outstanding(node, peer)) consider(*peer.retry_at);
     if (peer.held_until) consider(*peer.held_until);
   }
@@ -438,7 +433,7 @@ void Core::TickLeader(MonoTime now) {
       KeepPace(node, peer, 0, now);
       MaybeSend(node, peer, now);
     }
-    if (NeedsCommitNotice(node, peer) && now >= CommitNoticeDue()) {
+    if (NeedsCommitNotice(node, peer) && now >= leader.commit_moved_at + timing.commit_notice) {
       SendEmpty(node, peer, now);
     }
     if (!peer.retry_at || now < *peer.retry_at || !Outstanding(node, peer)) continue;

@@ -64,7 +64,6 @@ struct Timing {
   Duration stagger_jitter = Millis(5);
   // A follower that was told nothing for so long after the commit moved gets an empty append.
   Duration commit_notice = Millis(5);
-  Duration delayed_commit_notice = Millis(150);
   // Something is on its way to a follower and nothing came back for so long: ask with an empty one.
   Duration append_retry = Millis(1000);
   // A peer's queue was full: probe again after so long.
@@ -97,7 +96,6 @@ struct CoreOptions {
   // (docs/design/replication.md#elections-without-a-log-write).
   bool may_omit_noop = false;
   Timing timing;
-  bool delays_commit_notices = false;
   size_t append_bytes_max = size_t{1} << 20;        // Payload of one Append; at least one entry.
   size_t inflight_bytes_max = size_t{8} << 20;      // Sent to one follower, not acknowledged yet.
   size_t uncommitted_bytes_max = size_t{64} << 20;  // Proposed, not committed yet.

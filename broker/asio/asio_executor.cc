@@ -18,7 +18,7 @@ constexpr size_t kSlotsKept = 16 * 1024;
 // Background tasks that have waited this long run even if other tasks are ready. They then run for
 // as long as they have waited, up to the maximum.
 constexpr Duration kBackgroundWaitMax = Millis(1);
-constexpr Duration kBackgroundRunMax = Millis(4);
+constexpr Duration kBackgroundRunMax = Millis(10);
 
 thread_local const ShardLoop* loop_of_thread = nullptr;
 

@@ -5,8 +5,8 @@
 // share one Asio timer over an ordered set of deadlines: a deadline that is not the nearest costs
 // no system call, and neither does forgetting one.
 //
-// Background tasks run one at a time while nothing else is ready, and for half of the time on a
-// loop that is always busy (docs/design/scheduling.md#event-loops).
+// Background tasks run one at a time while nothing else is ready, and for up to half of the time on
+// a loop that is always busy (docs/design/scheduling.md#event-loops).
 //
 // Threads:   Post and RunningHere from any; PostBackground, PostAt and Cancel on the loop's own
 //            thread, or before Start; Start and Stop from the owner's thread.

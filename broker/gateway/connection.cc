@@ -28,6 +28,9 @@ constexpr Duration kBeyondMax = std::chrono::seconds(30);
 // comes back gets it again.
 constexpr Duration kUnreadMax = std::chrono::seconds(2);
 
+// After this, the client is better off with a new connection, perhaps to a new leader.
+constexpr Duration kLoadMax = std::chrono::seconds(5);
+
 // Bytes that are kept, not looked at. Other requests are lists of small things, each of which costs
 // something: a million partitions, more or less, are let through.
 constexpr size_t kListBytesMax = size_t{16} << 20;
@@ -313,7 +316,7 @@ void Connection::GatherAnswers() {
 }
 
 void Connection::Send() {
-  if (!open() || writing_ || send_deferred_ || output_.empty()) return;
+  if (!open() || writing_ || send_deferred_ || load_timer_ != kNoTimer || output_.empty()) return;
   if (output_.has_ranges()) return SendOnPool();
   const uint64_t sent_before = output_.sent_bytes();
   OnSent(output_.Send(*stream_, kSendSliceBytes, services_->broker.clock()), sent_before);
@@ -359,31 +362,39 @@ void Connection::OnSent(const absl::StatusOr<ResponseQueue::Stop>& stop, uint64_
 }
 
 void Connection::SendLater() {
-  send_deferred_ = true;
+  if (std::exchange(send_deferred_, true)) return;
   services_->executor().PostBackground([weak = weak_from_this()] {
-    if (const std::shared_ptr<Connection> self = weak.lock()) self->ResumeSending();
+    const std::shared_ptr<Connection> self = weak.lock();
+    if (self == nullptr) return;
+    self->send_deferred_ = false;
+    self->Pump();
   });
 }
 
 // A part of the response is already sent, so an error can only close the connection. The client
 // discards that part, and its next fetch gets the error.
 void Connection::LoadRange() {
-  send_deferred_ = true;
+  if (load_timer_ != kNoTimer) return;
+  Executor& home = services_->executor();
+  load_timer_ = home.PostAt(services_->broker.clock().Mono() + kLoadMax, [weak = weak_from_this()] {
+    const std::shared_ptr<Connection> self = weak.lock();
+    if (self != nullptr) self->Close("the disk has not returned the records of its response");
+  });
   services_->broker.disk_pool().SubmitBulk(
-      [weak = weak_from_this(), &home = services_->executor(), range = output_.first_range()] {
+      [weak = weak_from_this(), &home, range = output_.first_range()] {
         home.Post([weak, loaded = range->Load()]() mutable {
           const std::shared_ptr<Connection> self = weak.lock();
-          if (self == nullptr || !self->open()) return;
-          if (!loaded.ok()) return self->Close(std::string(loaded.status().message()));
-          self->output_.ReplaceFirstRange(*std::move(loaded));
-          self->SendLater();
+          if (self != nullptr && self->open()) self->OnLoaded(std::move(loaded));
         });
       });
 }
 
-void Connection::ResumeSending() {
-  send_deferred_ = false;
-  Pump();
+void Connection::OnLoaded(absl::StatusOr<Bytes> loaded) {
+  StopTimer(load_timer_);
+  if (!loaded.ok()) return Close(std::string(loaded.status().message()));
+  output_.ReplaceFirstRange(*std::move(loaded));
+  if (!writing_) return SendLater();
+  if (output_.has_ranges()) LoadRange();
 }
 
 void Connection::WaitWritable() {
@@ -410,6 +421,8 @@ void Connection::WatchUnread() {
         const bool stuck = self->writing_ && self->output_.sent_bytes() == sent;
         if (stuck && answers.free_bytes() < answers.bytes_max() / 2)
           return self->Close("the client does not read its response, and response memory is low");
+        // Its ranges would keep deleted segments on the disk.
+        if (self->writing_ && self->output_.has_ranges()) self->LoadRange();
         self->WatchUnread();
       });
 }
@@ -473,7 +486,7 @@ void Connection::Release() {
     output_.Clear();
   }
   for (TimerId* timer :
-       {&idle_timer_, &mute_timer_, &beyond_timer_, &unread_timer_, &peer_timer_}) {
+       {&idle_timer_, &mute_timer_, &beyond_timer_, &unread_timer_, &load_timer_, &peer_timer_}) {
     StopTimer(*timer);
   }
   services_->counts.queued.fetch_sub(static_cast<int64_t>(pending_.size()),

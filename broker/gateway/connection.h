@@ -76,7 +76,7 @@ class Connection final : public AnswerSink,
   void OnSent(const absl::StatusOr<ResponseQueue::Stop>& stop, uint64_t sent_before);
   void SendLater();
   void LoadRange();
-  void ResumeSending();
+  void OnLoaded(absl::StatusOr<Bytes> loaded);
   void WaitWritable();
   void WatchUnread();
 
@@ -106,7 +106,7 @@ class Connection final : public AnswerSink,
   std::unique_ptr<ByteStream> closed_stream_;
   bool reading_ = false;        // A wait for readability is under way.
   bool writing_ = false;        // A wait for writability is.
-  bool send_deferred_ = false;  // SendLater or LoadRange will resume sending.
+  bool send_deferred_ = false;  // SendLater will resume sending.
   bool waiting_for_memory_ = false;
   bool pumping_ = false;
   bool pump_scheduled_ = false;
@@ -115,6 +115,7 @@ class Connection final : public AnswerSink,
   TimerId idle_timer_ = kNoTimer;
   TimerId beyond_timer_ = kNoTimer;  // While assembler_.beyond().
   TimerId unread_timer_ = kNoTimer;  // While the client takes its answers slowly.
+  TimerId load_timer_ = kNoTimer;    // While a range is being loaded.
   TimerId peer_timer_ = kNoTimer;    // While it does not read, if there is a close handler.
   MonoTime opened_at_;
   bool closing_ = false;  // It closes once the started requests have their responses.

@@ -104,9 +104,18 @@ void ResponseQueue::DropSent(size_t bytes, MonoTime now) {
   }
 }
 
+ResponseQueue::Piece& ResponseQueue::FirstRangePiece() {
+  GARAM_CHECK(has_ranges());
+  return *std::ranges::find_if(pieces_, [](const Piece& piece) { return piece.range != nullptr; });
+}
+
+std::shared_ptr<const storage::SegmentRange> ResponseQueue::first_range() {
+  return FirstRangePiece().range;
+}
+
 void ResponseQueue::ReplaceFirstRange(Bytes loaded) {
-  Piece& first = pieces_.front();
-  GARAM_CHECK(first.range != nullptr && loaded.size() == first.size);
+  Piece& first = FirstRangePiece();
+  GARAM_CHECK(loaded.size() == first.size);
   first.bytes = std::move(loaded);
   first.range = nullptr;
   --ranges_;

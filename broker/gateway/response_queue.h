@@ -60,9 +60,8 @@ class ResponseQueue {
   absl::StatusOr<Stop> Send(ByteStream& stream, size_t bytes_max, const Clock& clock);
   void Clear();
 
-  const std::shared_ptr<const storage::SegmentRange>& first_range() const {
-    return pieces_.front().range;
-  }
+  // These need has_ranges().
+  std::shared_ptr<const storage::SegmentRange> first_range();
   void ReplaceFirstRange(Bytes loaded);
 
  private:
@@ -76,6 +75,7 @@ class ResponseQueue {
     int16_t api_key = -1;
   };
 
+  Piece& FirstRangePiece();
   absl::StatusOr<size_t> SendBytes(ByteStream& stream, size_t bytes_max);
   void DropSent(size_t bytes, MonoTime now);
 

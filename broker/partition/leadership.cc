@@ -81,14 +81,17 @@ bool Leadership::MinIsrHasStored(LogIndex index) const {
 
 bool Leadership::CommitsWithout(NodeId node) const {
   if (!confirmed_ || isr_.Contains(node)) return false;
-  const std::vector<NodeId> members = isr_.Members();
   const raft::Core& core = context_.replica.core();
-  if (members.size() < MinIsr() || !core.is_leader()) return false;
+  size_t healthy = 1;
   std::set<NodeId> others;
   for (const auto& [follower, progress] : core.progress()) {
-    if (!isr_.Contains(follower)) others.insert(follower);
+    if (isr_.Contains(follower) && !core.IsDegraded(follower)) {
+      ++healthy;
+    } else {
+      others.insert(follower);
+    }
   }
-  return core.CanLeadWithout(others);
+  return healthy >= MinIsr() && !core.IsDegraded(core.self()) && core.CanLeadWithout(others);
 }
 
 bool Leadership::IsLongUnreachable(NodeId node) const {

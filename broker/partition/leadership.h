@@ -59,7 +59,7 @@ class Leadership {
   bool HasMinIsr() const;
   // Whether at least MinIsr() members of the ISR have stored the log up to `index`.
   bool MinIsrHasStored(LogIndex index) const;
-  // Whether `node` is outside the ISR, and the ISR alone can commit records for acks=all.
+  // Whether `node` is outside the ISR, and its healthy members can commit records for acks=all.
   bool CommitsWithout(NodeId node) const;
   // Whether `node` has been unreachable for at least `replica_lag_max`. Compaction does not wait
   // for such a member.

@@ -11,6 +11,8 @@ namespace {
 
 // A step holds a background thread for some milliseconds.
 constexpr size_t kStepBytes = size_t{1} << 20;
+// A pass over a larger log does not wait for the broker's budget: it must not fall behind.
+constexpr int64_t kPacedBytesMax = int64_t{16} << 30;
 
 // How long a log is left alone after somebody copied from it.
 constexpr Duration kAfterCopy = Millis(10'000);
@@ -88,6 +90,9 @@ void LogCompaction::Start(const Limits& limits, DoneFn done) {
 void LogCompaction::Run(storage::CompactionInput input, int64_t bytes_per_second) {
   pacer_.emplace(bytes_per_second);
   paced_bytes_ = 0;
+  int64_t log_bytes = 0;
+  for (const storage::SealedSegment& segment : input.segments) log_bytes += segment.size_bytes;
+  is_urgent_ = log_bytes > kPacedBytesMax;
   busy_ = true;
   // The map and the list of aborted transactions may be large: making them is work for the pool.
   context_.shard.pool().SubmitBackground(
@@ -106,11 +111,16 @@ void LogCompaction::Run(storage::CompactionInput input, int64_t bytes_per_second
 
 void LogCompaction::Next() {
   busy_ = true;
-  context_.shard.pool().SubmitBackground(
-      [self = shared_from_this(), &home = context_.shard.executor(), run = run_] {
-        Step did = run->Step(kStepBytes);
-        home.Post([self, did = std::move(did)] { self->OnStep(did); });
-      });
+  context_.shard.pool().SubmitBackground([self = shared_from_this(),
+                                          &home = context_.shard.executor(), run = run_,
+                                          &files = context_.shard.log_env().fs,
+                                          directory = context_.replica.log().dir()] {
+    Step did = run->Step(kStepBytes);
+    home.Post([self, did = std::move(did), needs_space = storage::IsNearlyFull(files, directory)] {
+      self->is_urgent_ |= needs_space;
+      self->OnStep(did);
+    });
+  });
 }
 
 void LogCompaction::OnStep(const Step& did) {
@@ -150,9 +160,11 @@ void LogCompaction::ScheduleNext() {
       context_.shard.executor().PostAt(pacer_->Reserve(0, now), [self = shared_from_this(), bytes] {
         self->timer_ = kNoTimer;
         if (!self->IsRunning()) return;
-        self->context_.shard.background().Run(BackgroundWork::kCompaction, bytes, [self] {
-          if (self->IsRunning()) self->Next();
-        });
+        if (self->is_urgent_) return self->Next();
+        self->context_.shard.background().Run(
+            {BackgroundWork::kCompaction, bytes, self->lifetime_.token(), [self] {
+               if (self->IsRunning()) self->Next();
+             }});
       });
 }
 

@@ -19,6 +19,7 @@
 #include "broker/partition/producer_keeper.h"
 #include "broker/replica/copy_pacer.h"
 #include "common/executor.h"
+#include "common/lifetime.h"
 #include "storage/compaction/cleaning_choice.h"
 #include "storage/compaction/compaction_run.h"
 
@@ -79,12 +80,14 @@ class LogCompaction final : public std::enable_shared_from_this<LogCompaction> {
   std::shared_ptr<storage::CompactionRun> run_;  // The pool's while it is busy.
   std::optional<CopyPacer> pacer_;               // For log.cleaner.io.max.bytes.per.second.
   int64_t paced_bytes_ = 0;
+  bool is_urgent_ = false;  // The pass does not wait for the broker's budget.
   bool busy_ = false;
   bool stopped_ = false;
   bool abandoned_ = false;
   TimerId timer_ = kNoTimer;
   DoneFn done_;
   Task quiet_;
+  Lifetime lifetime_;
 };
 
 }  // namespace garam

@@ -176,9 +176,8 @@ void PartitionReader::Read(const ReadSpec& spec,
               "{}: read of [{}, {}), log start offset {}, high watermark {}",
               context_.identity.name(), spec.from.value(), end.value(), log.start_offset().value(),
               high_watermark.value());
-  if (tail_.Covers(spec.from) && !PrefersFile(spec, end)) {
-    result.batches =
-        tail_.Read(spec.from, end, spec.bytes_max, spec.first_batch_whole, &result.bytes);
+  if (tail_.Covers(spec.from)) {
+    ReadRecent(spec, end, result);
     AddAbortedTransactions(spec, producers_.transactions().forgotten_below(), result);
     traffic->bytes_out.Add(result.bytes);
     std::move(done)(std::move(result));
@@ -194,10 +193,16 @@ void PartitionReader::Read(const ReadSpec& spec,
 }
 
 // A socket must copy batches that are in memory, so a large read is cheaper from the page cache.
-bool PartitionReader::PrefersFile(const ReadSpec& spec, Offset end) const {
-  return spec.accepts_range && !context_.DiskHangs() &&
-         tail_.BytesToRead(spec.from, end, spec.bytes_max, false) > kCopiedBytesMax &&
-         context_.replica.log().OffersRange(spec.from, end, spec.bytes_max);
+void PartitionReader::ReadRecent(const ReadSpec& spec, Offset end, ReadResult& result) {
+  storage::Log& log = context_.replica.log();
+  if (spec.accepts_range && !context_.DiskHangs() &&
+      tail_.BytesToRead(spec.from, end, spec.bytes_max, false) > kCopiedBytesMax &&
+      log.OffersRange(spec.from, end, spec.bytes_max)) {
+    SetRecords(result, log.FindVerifiedRange(spec.from, end, spec.bytes_max));
+    if (result.range != nullptr) return;
+  }
+  result.batches =
+      tail_.Read(spec.from, end, spec.bytes_max, spec.first_batch_whole, &result.bytes);
 }
 
 void PartitionReader::ReadFromLog(const ReadSpec& spec, Offset end, ReadResult result,

@@ -51,7 +51,7 @@ class PartitionReader {
   void Clear() { tail_.Clear(); }
 
  private:
-  bool PrefersFile(const ReadSpec& spec, Offset end) const;
+  void ReadRecent(const ReadSpec& spec, Offset end, ReadResult& result);
   void ReadFromLog(const ReadSpec& spec, Offset end, ReadResult result,
                    absl::AnyInvocable<void(absl::StatusOr<ReadResult>) &&> done);
   absl::StatusOr<std::optional<DivergingEpoch>> CheckRead(const ReadSpec& spec) const;

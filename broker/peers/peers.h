@@ -119,6 +119,7 @@ struct CopyRequest {
 
   RaftGroupId group;
   std::optional<Piece> piece;  // Nothing: the manifest.
+  NodeId requester = kNoNode;  // Releases before 0.3.0 do not say it.
 
   friend bool operator==(const CopyRequest&, const CopyRequest&) = default;
 };

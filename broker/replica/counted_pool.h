@@ -29,6 +29,7 @@ class CountedPool final : public BlockingPool {
 
   void Submit(Task job) override { pool_.Submit(Counted(std::move(job))); }
   void SubmitBulk(Task job) override { pool_.SubmitBulk(Counted(std::move(job))); }
+  void SubmitCompute(Task job) override { pool_.SubmitCompute(Counted(std::move(job))); }
   void SubmitBackground(Task job) override { pool_.SubmitBackground(Counted(std::move(job))); }
   // Calls `idle` once, as soon as no job is under way: at once, or on the last job's thread after
   // it. One at a time.

@@ -38,7 +38,7 @@ void LogCopy::NotBusy() {
 void LogCopy::Ask(std::optional<CopyRequest::Piece> piece, CopyDone then) {
   // The answer comes on executor 0, perhaps when this is long gone.
   shard_.control().CopyLog(
-      from_, {replica_.group(), piece},
+      from_, {replica_.group(), piece, shard_.self()},
       [self = shared_from_this(), &home = shard_.executor(),
        then = std::move(then)](absl::StatusOr<CopyReply> reply) mutable {
         home.Post([self, then = std::move(then), reply = std::move(reply)]() mutable {
@@ -99,7 +99,15 @@ void LogCopy::OnBegun(absl::StatusOr<InstallPtr> install) {
 }
 
 void LogCopy::ReleaseSlot() {
-  if (std::exchange(has_slot_, false)) shard_.copy_slots().Release(from_);
+  if (CopySlots* const slots = std::exchange(slots_, nullptr)) slots->Release(from_);
+}
+
+// The leader delays other copies, which hold their slots meanwhile. A broker serves no client until
+// it has the metadata, and a partition with a voter down may accept no writes until this copy ends.
+bool LogCopy::IsUrgent() const {
+  const auto is_down = [this](NodeId node) { return !shard_.IsUp(node); };
+  return replica_.group() == kMetadataGroup ||
+         std::ranges::any_of(replica_.core().configuration().VoterNodes(), is_down);
 }
 
 void LogCopy::Next() {
@@ -112,41 +120,30 @@ void LogCopy::Next() {
   }
   const std::optional<storage::SegmentInstall::Piece> piece = install_->Next();
   if (!piece) return Install();
-  shard_.copy_slots().Acquire(from_, [self = shared_from_this(), piece = *piece] {
-    self->has_slot_ = true;
+  CopySlots& slots = IsUrgent() ? shard_.urgent_copy_slots() : shard_.copy_slots();
+  slots.Acquire(from_, [self = shared_from_this(), &slots, piece = *piece] {
+    self->slots_ = &slots;
     if (self->stopped_) return self->ReleaseSlot();
     self->AskForPiece(piece);
   });
 }
 
-// A broker serves no client until it has the metadata. If another voter is down, the partition may
-// accept no writes until this copy ends.
-bool LogCopy::IsUrgent() const {
-  const auto is_down = [this](NodeId node) { return !shard_.IsUp(node); };
-  return replica_.group() == kMetadataGroup ||
-         std::ranges::any_of(replica_.core().configuration().VoterNodes(), is_down);
-}
-
 void LogCopy::AskForPiece(const storage::SegmentInstall::Piece& piece) {
   const size_t bytes = std::min(piece.bytes, kPieceBytesMax);
-  const CopyRequest::Piece request{piece.base_index, piece.position, static_cast<uint32_t>(bytes)};
-  auto ask = [self = shared_from_this(), request] {
-    if (self->stopped_) return;
-    self->Ask(request,
-              [&copy = *self](absl::StatusOr<CopyReply> reply) { copy.OnPiece(std::move(reply)); });
-  };
-  const bool is_urgent = IsUrgent();
-  shard_.executor().PostAt(shard_.copy_pacer().Reserve(bytes, shard_.now()),
-                           [self = shared_from_this(), is_urgent, bytes, ask] {
-                             if (is_urgent || self->stopped_) return ask();
-                             self->shard_.background().Run(BackgroundWork::kCopy, bytes, ask,
-                                                           self->from_);
-                           });
+  shard_.executor().PostAt(
+      shard_.copy_pacer().Reserve(bytes, shard_.now()),
+      [self = shared_from_this(), bytes, base_index = piece.base_index, position = piece.position] {
+        if (self->stopped_) return;
+        self->Ask(
+            CopyRequest::Piece{base_index, position, static_cast<uint32_t>(bytes)},
+            [&copy = *self](absl::StatusOr<CopyReply> reply) { copy.OnPiece(std::move(reply)); });
+      });
 }
 
 void LogCopy::OnPiece(absl::StatusOr<CopyReply> reply) {
   if (!reply.ok()) return End(reply.status());
   replica_.events().CopyAgainAt(from_, reply->bytes.size());
+  shard_.background_budget().OnCatchUpReceived(reply->bytes.size(), shard_.now());
   InPool<absl::Status>([this, bytes = std::make_shared<std::string>(
                                   std::move(reply->bytes))] { return install_->Add(*bytes); },
                        [this](absl::Status added) {

@@ -19,6 +19,7 @@
 
 namespace garam {
 
+class CopySlots;
 class Replica;
 class Shard;
 
@@ -44,8 +45,8 @@ class LogCopy final : public std::enable_shared_from_this<LogCopy> {
   void InPool(std::function<Result()> work, absl::AnyInvocable<void(Result) &&> then);
   void OnManifest(absl::StatusOr<CopyReply> reply);
   void OnBegun(absl::StatusOr<InstallPtr> install);
-  void Next();
   bool IsUrgent() const;
+  void Next();
   void AskForPiece(const storage::SegmentInstall::Piece& piece);
   void ReleaseSlot();
   void OnPiece(absl::StatusOr<CopyReply> reply);
@@ -57,8 +58,8 @@ class LogCopy final : public std::enable_shared_from_this<LogCopy> {
   Replica& replica_;
   NodeId from_ = kNoNode;
   bool under_way_ = false;
-  bool busy_ = false;      // The pool or the log works for this.
-  bool has_slot_ = false;  // Of the shard's CopySlots.
+  bool busy_ = false;           // The pool or the log works for this.
+  CopySlots* slots_ = nullptr;  // Set while this holds one of them.
   bool stopped_ = false;
   Task quiet_;
   std::string snapshot_;

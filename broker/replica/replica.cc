@@ -51,7 +51,8 @@ Replica::Replica(Shard& shard, RaftGroupId group, ReplicaEvents& events)
     : shard_(shard),
       group_(group),
       events_(events),
-      copy_(std::make_shared<LogCopy>(shard, *this)) {}
+      copy_(std::make_shared<LogCopy>(shard, *this)),
+      pacer_(shard.background(), [this](NodeId follower) { return MayDelayCatchUp(follower); }) {}
 
 // Once closed, it may be destroyed on any thread.
 Replica::~Replica() {
@@ -218,22 +219,17 @@ void Replica::Drain() {
   unflushed_->CheckDoubt();
   events_.OnProgress();
   if (closed_) return;
-  QueueDelayedReads(
-      [this](const raft::ReadRequest& read) { return !events_.MayDelayCatchUp(read.peer); });
+  pacer_.RunDue();
   core_->TrimTail(kTailBytesMax);
-  if (group_ != kMetadataGroup) AdaptToWriteLoad();
+  if (group_ != kMetadataGroup && shard_.write_load().IsHigh(shard_.now())) EvictReplicated();
   ReportTail();
   shard_.catch_up_windows().Release(group_, core_->progress(), shard_.now());
   shard_.Touch(group_);
 }
 
-// With many writes, the next append usually carries the commit index before a notice is due, and
-// the memory of entries that no follower needs is reused while it is still in the processor's
-// cache.
-void Replica::AdaptToWriteLoad() {
-  const bool is_high = shard_.write_load().IsHigh(shard_.now());
-  core_->DelayCommitNotices(is_high && !shard_.serves_follower_reads());
-  if (!is_high) return;
+// Frees the entries that no follower needs, so that their memory is reused while it is still in the
+// processor's cache.
+void Replica::EvictReplicated() {
   LogIndex unneeded = core_->commit_index();
   for (const auto& [node, peer] : core_->progress()) unneeded = std::min(unneeded, peer.written);
   core_->EvictTail(unneeded);
@@ -277,7 +273,7 @@ void Replica::Carry(raft::Ready ready) {
     DropPrefix();
     events_.OnCommitted(*ready.commit);
   }
-  for (const raft::ReadRequest& request : ready.reads) DelayOrQueueRead(request);
+  for (const raft::ReadRequest& request : ready.reads) PaceRead(request);
   if (ready.copy_from) copy_->Start(*ready.copy_from);
   if (ready.confirmed_round) events_.OnStillLeader(*ready.confirmed_round);
 }
@@ -333,7 +329,15 @@ Term Replica::TermAt(LogIndex index) const {
                                           : core_->terms().TermAt(index);
 }
 
-void Replica::GiveCopy(std::optional<CopyRequest::Piece> piece, CopyDone done) {
+void Replica::GiveCopy(const CopyRequest& request, CopyDone done) {
+  if (!request.piece) return ReadCopy(std::nullopt, std::move(done));
+  pacer_.Run(request.requester, request.piece->bytes_max,
+             [this, piece = request.piece, done = std::move(done)]() mutable {
+               ReadCopy(piece, std::move(done));
+             });
+}
+
+void Replica::ReadCopy(std::optional<CopyRequest::Piece> piece, CopyDone done) {
   if (closed_ || !core_->is_leader()) {
     return std::move(done)(
         MakeError(Errc::kNotLeader, "this broker is not the partition's leader"));
@@ -394,7 +398,8 @@ absl::Status Replica::TakeInstalled() {
 }
 
 void Replica::Persist(const raft::Ready& ready) {
-  uint64_t written = log_->Write({ready.seq, ready.truncate_from, ready.entries});
+  const std::optional<Term> own_term = leads() ? std::optional(core_->term()) : std::nullopt;
+  uint64_t written = log_->Write({ready.seq, ready.truncate_from, ready.entries, own_term});
   if (ready.truncate_from) events_.OnTruncated(*ready.truncate_from, OffsetBefore(ready.entries));
   const auto needs_sync = [this](const LogEntry& entry) {
     return NeedsPromptSync(entry, core_->configuration().has_witness());
@@ -412,7 +417,10 @@ void Replica::NoteAppended(const raft::Ready& ready, bool is_written) {
   const LogIndex last = ready.entries.back().index;
   const bool catches_up = !leads() && last <= core_->commit_index();
   shard_.NoteWrite(ready.entries, catches_up);
-  if (leads()) until_committed_.Begin(static_cast<uint64_t>(last.value()), now);
+  if (leads()) {
+    until_committed_.Begin(static_cast<uint64_t>(last.value()), now);
+    pacer_.OnAppended(PayloadBytes(ready.entries));
+  }
   if (!HasBatch(ready.entries)) return;
   active_until_ = now + kActiveAfterBatch;
   if (leads() || catches_up) return;
@@ -434,30 +442,21 @@ Offset Replica::OffsetBefore(const std::vector<LogEntry>& entries) const {
   return log_->next_offset();
 }
 
-void Replica::DelayOrQueueRead(const raft::ReadRequest& request) {
-  if (!events_.MayDelayCatchUp(request.peer)) return QueueRead(request);
-  // The core has given up an earlier read for this follower. The new one takes its place.
-  const auto earlier = std::ranges::find(delayed_reads_, request.peer, &raft::ReadRequest::peer);
-  if (earlier != delayed_reads_.end()) {
-    *earlier = request;
-    return;
-  }
-  delayed_reads_.push_back(request);
-  auto step = [this, peer = request.peer] {
-    QueueDelayedReads([peer](const raft::ReadRequest& read) { return read.peer == peer; });
-    shard_.ScheduleTurnEnd();
-  };
-  shard_.background().Run(BackgroundWork::kCopy,
-                          log_->EstimateEntryBytes(request.from, request.bytes_max),
-                          lifetime_.Guard(step), request.peer);
+void Replica::PaceRead(const raft::ReadRequest& request) {
+  pacer_.Run(request.peer, log_->EstimateEntryBytes(request.from, request.bytes_max),
+             [this, request] {
+               if (closed_) return;
+               QueueRead(request);
+               shard_.ScheduleTurnEnd();
+             });
 }
 
-void Replica::QueueDelayedReads(absl::FunctionRef<bool(const raft::ReadRequest&)> is_due) {
-  std::erase_if(delayed_reads_, [&](const raft::ReadRequest& read) {
-    if (!is_due(read)) return false;
-    QueueRead(read);
-    return true;
-  });
+// A commit that takes this long may be waiting for the follower, whatever the ISR says.
+bool Replica::MayDelayCatchUp(NodeId follower) const {
+  constexpr Duration kStalledAfter = Millis(500);
+  if (closed_ || !leads() || !core_->progress().contains(follower)) return false;
+  return !until_committed_.BeganBefore(shard_.now() - kStalledAfter) &&
+         events_.CommitsWithout(follower);
 }
 
 void Replica::QueueRead(const raft::ReadRequest& request) {
@@ -507,6 +506,7 @@ void Replica::ReadEntries(LogIndex from, LogIndex last, size_t bytes_max,
 
 void Replica::Close(Task closed) {
   closed_ = true;
+  pacer_.RunDue();  // Requests for a copy get their error.
   shard_.Remove(this);
   ReleaseMemory();
   shard_.executor().Cancel(std::exchange(replacement_timer_, kNoTimer));

@@ -17,9 +17,9 @@
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
-#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "broker/peers/peers.h"
+#include "broker/replica/catch_up_pacer.h"
 #include "broker/replica/tail_memory.h"
 #include "broker/replica/unflushed_flag.h"
 #include "broker/replica/write_timer.h"
@@ -73,8 +73,8 @@ class ReplicaEvents {
   // `bytes` of the log have been copied here from `from`: when more may be (see
   // ReplicationThrottle). Asked again then, with 0 bytes.
   virtual MonoTime CopyAgainAt(NodeId /*from*/, size_t /*bytes*/) { return {}; }
-  // Whether this leader may send old entries to `follower` slowly: no client waits for it.
-  virtual bool MayDelayCatchUp(NodeId /*follower*/) const { return false; }
+  // Whether no client waits for `follower` to catch up. Only a leader asks.
+  virtual bool CommitsWithout(NodeId /*follower*/) const { return false; }
   // This node led when the core gave `round` to whoever asked.
   virtual void OnStillLeader(uint64_t /*round*/) {}
 };
@@ -168,7 +168,7 @@ class Replica final : public storage::LogObserver {
   Term TermAt(LogIndex index) const;
 
   // A part of the log for a member that is far behind. kNotLeader, kNotFound.
-  void GiveCopy(std::optional<CopyRequest::Piece> piece, CopyDone done);
+  void GiveCopy(const CopyRequest& request, CopyDone done);
   // Has the log replaced; called by its LogCopy. kAborted when it no longer makes sense.
   void Install(std::unique_ptr<storage::SegmentInstall> install, std::string snapshot,
                storage::Log::InstallDone done);
@@ -194,7 +194,7 @@ class Replica final : public storage::LogObserver {
 
  private:
   void Carry(raft::Ready ready);
-  void AdaptToWriteLoad();
+  void EvictReplicated();
   void CheckLogMatchesCore() const;
   void Persist(const raft::Ready& ready);
   void TimeCommit(LogIndex commit);
@@ -202,8 +202,9 @@ class Replica final : public storage::LogObserver {
   bool OthersHaveEverything() const;
   bool Postpone(NodeId from, raft::Append& append);
   void NoteAppended(const raft::Ready& ready, bool is_written);
-  void DelayOrQueueRead(const raft::ReadRequest& request);
-  void QueueDelayedReads(absl::FunctionRef<bool(const raft::ReadRequest&)> is_due);
+  bool MayDelayCatchUp(NodeId follower) const;
+  void ReadCopy(std::optional<CopyRequest::Piece> piece, CopyDone done);
+  void PaceRead(const raft::ReadRequest& request);
   void QueueRead(const raft::ReadRequest& request);
   TailMemory::Usage MeasureTail() const;
   void ReportTail();
@@ -226,13 +227,13 @@ class Replica final : public storage::LogObserver {
   bool replaceable_ = false;  // The owner knows that another replica is to take this one's place.
   bool installing_ = false;   // The log is being replaced: the core must not change it.
   std::shared_ptr<LogCopy> copy_;
+  CatchUpPacer pacer_;
   TailMemory::Usage reported_;
   // The last append for which there was no room, without its entries, and its sender.
   std::optional<std::pair<NodeId, raft::Append>> postponed_;
-  std::optional<UnflushedFlag> unflushed_;        // Set by Attach.
-  std::vector<raft::ReadRequest> delayed_reads_;  // They wait for the BackgroundScheduler.
-  WriteTimer until_committed_;                    // On a leader, by log index.
-  WriteTimer until_written_;                      // On a follower, by the Ready's sequence number.
+  std::optional<UnflushedFlag> unflushed_;  // Set by Attach.
+  WriteTimer until_committed_;              // On a leader, by log index.
+  WriteTimer until_written_;                // On a follower, by the Ready's sequence number.
   CommitTimes commit_times_;
   TimerId replacement_timer_ = kNoTimer;  // Armed while damaged and not replaceable yet.
   Lifetime lifetime_;                     // Ended by Close.

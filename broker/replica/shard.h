@@ -80,7 +80,6 @@ struct ShardEnv {
   storage::JournalOptions journal{};
   EventLog* event_log = nullptr;
   BlockingPool* compute_pool = nullptr;  // For heavy jobs. Null: they use `pool`.
-  bool serves_follower_reads = false;    // Leaders send consumers to followers (KIP-392).
 };
 
 class Shard {
@@ -110,6 +109,7 @@ class Shard {
   BackgroundBudget& background_budget() { return env_.background_budget; }
   CopyPacer& copy_pacer() { return copy_pacer_; }
   CopySlots& copy_slots() { return copy_slots_; }
+  CopySlots& urgent_copy_slots() { return urgent_copy_slots_; }
   // Whoever makes room in these two must have the turn end: it resumes what waits.
   TailMemory& tail_memory() { return tail_memory_; }
   CatchUpWindows& catch_up_windows() { return catch_up_windows_; }
@@ -170,7 +170,6 @@ class Shard {
   // A replica has appended entries. `are_committed`: it is a follower that catches up.
   void NoteWrite(const std::vector<LogEntry>& entries, bool are_committed);
   const WriteLoad& write_load() const { return write_load_; }
-  bool serves_follower_reads() const { return env_.serves_follower_reads; }
   // A write of producers' records that began at `began` is stored here, or committed.
   void NoteProducerWrite(MonoTime began);
 
@@ -221,6 +220,7 @@ class Shard {
   CommitPoints commit_points_{env_.executor, env_.pool, env_.kv};
   CopyPacer copy_pacer_;
   CopySlots copy_slots_{env_.executor};
+  CopySlots urgent_copy_slots_{env_.executor};
   TailMemory tail_memory_;
   CatchUpWindows catch_up_windows_;
   storage::HardStateStore hard_state_store_;

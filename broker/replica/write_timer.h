@@ -17,6 +17,7 @@ class WriteTimer {
   void Begin(uint64_t write, MonoTime now) {
     if (!timed_) timed_.emplace(write, now);
   }
+  bool BeganBefore(MonoTime time) const { return timed_ && timed_->second < time; }
   void Cancel() { timed_.reset(); }
 
   // All writes up to `write` have ended. Returns when the timed one began, if it is among them.

@@ -49,7 +49,7 @@ class Sweep {
 
   // The same once the broker's budget allows `bytes` of background work.
   void StepAfterWork(BackgroundWork work, size_t bytes, MonoTime when) {
-    env_.background.Run(work, bytes, lifetime_.Guard([this, when] { StepAt(when); }));
+    env_.background.Run({work, bytes, lifetime_.token(), [this, when] { StepAt(when); }});
   }
 
   // Runs `work` on the partition's shard.

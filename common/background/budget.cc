@@ -20,12 +20,16 @@ void BackgroundBudget::EndIntervals(MonoTime now) {
   }
 }
 
-MonoTime BackgroundBudget::Reserve(size_t bytes, NodeId peer, MonoTime now) {
+MonoTime BackgroundBudget::Reserve(BackgroundWork work, size_t bytes, NodeId peer, MonoTime now) {
   const MutexLock lock(mutex_);
   EndIntervals(now);
-  const MonoTime at = std::max(now, free_at_);
-  const std::chrono::duration<double> cost(static_cast<double>(bytes) / control_.rate());
-  free_at_ = at + std::chrono::duration_cast<Duration>(cost);
+  MonoTime& free_at = free_at_[static_cast<size_t>(work)];
+  const MonoTime at = std::max(now, free_at);
+  const auto kinds = std::ranges::count_if(
+      free_at_, [&](const MonoTime& other) { return &other == &free_at || other > now; });
+  const double share = control_.rate() / static_cast<double>(kinds);
+  const std::chrono::duration<double> cost(static_cast<double>(bytes) / share);
+  free_at = at + std::chrono::duration_cast<Duration>(cost);
   interval_.background_bytes += static_cast<int64_t>(bytes);
   if (peer != kNoNode) last_sent_[peer] = at;
   return at;

@@ -1,8 +1,10 @@
 // The bytes that all background work of one broker may move, at the rate that RateControl chooses.
+// The kinds of work that are waiting get equal shares.
 //
 // Threads: any.
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <map>
 
@@ -13,12 +15,15 @@
 
 namespace garam {
 
+enum class BackgroundWork { kCopy, kCompaction, kScrubbing, kDeletion };
+inline constexpr size_t kBackgroundWorkKinds = 4;
+
 class BackgroundBudget {
  public:
   explicit BackgroundBudget(double rate_min) : control_(rate_min) {}
 
   // Takes `bytes`, and returns when their step may begin. They go to `peer`, unless it is kNoNode.
-  MonoTime Reserve(size_t bytes, NodeId peer, MonoTime now);
+  MonoTime Reserve(BackgroundWork work, size_t bytes, NodeId peer, MonoTime now);
 
   // One of the producers' writes took `latency`. Since the caller's last call, they wrote `bytes`.
   void OnProducerWrite(size_t bytes, Duration latency, MonoTime now);
@@ -41,7 +46,7 @@ class BackgroundBudget {
   RateControl::Interval interval_ ABSL_GUARDED_BY(mutex_);
   MonoTime interval_end_ ABSL_GUARDED_BY(mutex_){};
   MonoTime recent_until_ ABSL_GUARDED_BY(mutex_){};
-  MonoTime free_at_ ABSL_GUARDED_BY(mutex_){};
+  std::array<MonoTime, kBackgroundWorkKinds> free_at_ ABSL_GUARDED_BY(mutex_){};
   std::map<NodeId, MonoTime> last_sent_ ABSL_GUARDED_BY(mutex_);
 };
 

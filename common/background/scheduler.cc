@@ -1,33 +1,26 @@
 #include "common/background/scheduler.h"
 
-#include <algorithm>
 #include <utility>
 
 namespace garam {
 
-void BackgroundScheduler::Run(BackgroundWork work, size_t bytes, Task step, NodeId peer) {
-  Queue& queue = queues_[static_cast<size_t>(work)];
-  // A kind of work does not save up its share while it has no steps.
-  queue.served = std::max(queue.served, last_served_);
-  queue.steps.push_back({bytes, peer, std::move(step)});
-  if (!is_scheduled_) ScheduleNext();
+void BackgroundScheduler::Run(Step step) {
+  std::deque<Step>& queue = queues_[static_cast<size_t>(step.work)];
+  queue.push_back(std::move(step));
+  if (queue.size() == 1) ScheduleFirst(queue);
 }
 
-void BackgroundScheduler::ScheduleNext() {
-  Queue* next = nullptr;
-  for (Queue& queue : queues_) {
-    if (!queue.steps.empty() && (next == nullptr || queue.served < next->served)) next = &queue;
-  }
-  is_scheduled_ = next != nullptr;
-  if (next == nullptr) return;
-  Step step = std::move(next->steps.front());
-  next->steps.pop_front();
-  last_served_ = std::exchange(next->served, next->served + step.bytes);
+void BackgroundScheduler::ScheduleFirst(std::deque<Step>& queue) {
+  while (!queue.empty() && queue.front().owner.ended()) queue.pop_front();
+  if (queue.empty()) return;
+  const Step& first = queue.front();
   const MonoTime now = clock_.Mono();
-  const MonoTime at = budget_.Reserve(step.bytes, step.peer, now);
-  Task run = lifetime_.Guard([this, task = std::move(step.task)]() mutable {
-    std::move(task)();
-    ScheduleNext();
+  const MonoTime at = budget_.Reserve(first.work, first.bytes, first.peer, now);
+  Task run = lifetime_.Guard([this, &queue] {
+    Step step = std::move(queue.front());
+    queue.pop_front();
+    ScheduleFirst(queue);
+    if (!step.owner.ended()) std::move(step.task)();
   });
   if (at <= now) return executor_.PostBackground(std::move(run));
   executor_.PostAt(at, std::move(run));

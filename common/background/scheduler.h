@@ -1,16 +1,12 @@
 // Runs the steps of one shard's background work when the broker's budget allows them
-// (docs/design/scheduling.md#background-work). The kinds of work that are waiting get equal shares
-// of the bytes. The steps of one kind run in order.
+// (docs/design/scheduling.md#background-work). The steps of one kind of work run in order.
 //
 // Threads:   the executor's.
-// Ownership: the constructor's arguments outlive it. Steps that are waiting are destroyed with it.
-// A
-//            step cannot be cancelled, so guard it with its owner's Lifetime.
+// Ownership: the constructor's arguments outlive it. Waiting steps are destroyed with it.
 #pragma once
 
 #include <array>
 #include <cstddef>
-#include <cstdint>
 #include <deque>
 
 #include "common/background/budget.h"
@@ -19,35 +15,31 @@
 
 namespace garam {
 
-enum class BackgroundWork { kCopy, kCompaction, kScrubbing, kDeletion };
-
 class BackgroundScheduler {
  public:
   BackgroundScheduler(BackgroundBudget& budget, Executor& executor, const Clock& clock)
       : budget_(budget), executor_(executor), clock_(clock) {}
 
-  // Runs `step` later. It stands for `bytes` of disk traffic, and sends them to `peer`, if any.
-  void Run(BackgroundWork work, size_t bytes, Task step, NodeId peer = kNoNode);
+  struct Step {
+    BackgroundWork work;
+    size_t bytes;  // The disk traffic that it stands for.
+    // Once it has ended, the step does not run, and takes nothing from the budget.
+    Lifetime::Token owner;
+    Task task;
+    NodeId peer = kNoNode;  // Receives the bytes.
+  };
+
+  // Runs the step later.
+  void Run(Step step);
 
  private:
-  struct Step {
-    size_t bytes;
-    NodeId peer;
-    Task task;
-  };
-  struct Queue {
-    std::deque<Step> steps;
-    uint64_t served = 0;  // The queue with the fewest bytes is next.
-  };
-
-  void ScheduleNext();
+  void ScheduleFirst(std::deque<Step>& queue);
 
   BackgroundBudget& budget_;
   Executor& executor_;
   const Clock& clock_;
-  std::array<Queue, static_cast<size_t>(BackgroundWork::kDeletion) + 1> queues_;
-  uint64_t last_served_ = 0;  // `served` of the last step's queue, before that step.
-  bool is_scheduled_ = false;
+  // The first step of each queue is scheduled.
+  std::array<std::deque<Step>, kBackgroundWorkKinds> queues_;
   Lifetime lifetime_;
 };
 

@@ -30,11 +30,6 @@ std::pair<std::string, std::shared_ptr<File>> FindLarge(FileSystem& fs, const st
   return {};
 }
 
-bool IsNearlyFull(FileSystem& fs, const std::string& directory) {
-  const absl::StatusOr<FileSystem::Space> space = fs.SpaceOf(directory);
-  return space.ok() && space->usable_bytes < space->total_bytes / 10;
-}
-
 }  // namespace
 
 void FileReaper::Reap(std::string path, Duration delay, std::weak_ptr<const void> users) {
@@ -104,10 +99,10 @@ void FileReaper::OnPiece(Victim victim, bool gone, bool needs_space) {
   pausing_ = env_.background != nullptr && !needs_space;
   Add(MonoTime::min(), std::move(victim));  // It goes on before others.
   if (!pausing_) return;
-  env_.background->Run(BackgroundWork::kDeletion, kPieceCostBytes, lifetime_.Guard([this] {
-    pausing_ = false;
-    Arm();
-  }));
+  env_.background->Run({BackgroundWork::kDeletion, kPieceCostBytes, lifetime_.token(), [this] {
+                          pausing_ = false;
+                          Arm();
+                        }});
 }
 
 void FileReaper::Stop(Task stopped) {

@@ -16,6 +16,11 @@ int64_t KeptFreeBytes(int64_t total_bytes) {
   return std::min(kKeptFreeBytesMax, total_bytes / kKeptFreePart);
 }
 
+bool IsNearlyFull(FileSystem& fs, const std::string& path) {
+  const absl::StatusOr<FileSystem::Space> space = fs.SpaceOf(path);
+  return space.ok() && space->usable_bytes < space->total_bytes / 10;
+}
+
 bool IsDiskFull(const absl::Status& status) {
   return status.code() == absl::StatusCode::kResourceExhausted && ErrcOf(status) == Errc::kStorage;
 }

@@ -60,11 +60,12 @@ class File {
   // Whether every byte of the range is in the page cache.
   virtual bool IsCached(int64_t position, size_t count) = 0;
   // Changes when the page cache may have got bytes that were not written through this object: when
-  // a read has used the disk, or another writer has changed the file. It is 0 until then for a
-  // file that this object has created. Nothing: unknown at the moment.
+  // a page was found missing or read from the disk, or another writer has changed the file. It is 0
+  // until then for a file that this object has created. Nothing: unknown at the moment.
   virtual std::optional<uint64_t> CacheVersion() = 0;
   // Sends as much of the range as the non-blocking `socket` takes, and returns how many bytes.
-  // Nothing unless IsCached. The socket refers to the cached pages until its peer has the bytes.
+  // Call it only right after IsCached, or it may wait for the disk. Nothing: the caller must read
+  // the bytes instead. The socket refers to the cached pages until its peer has the bytes.
   virtual absl::StatusOr<std::optional<size_t>> TrySend(int socket, int64_t position,
                                                         size_t count) = 0;
 };
@@ -112,6 +113,9 @@ class FileSystem {
 // What logs leave free. The rows of the key-value store need space as well, and a broker that
 // cannot store a term can do nothing any more.
 int64_t KeptFreeBytes(int64_t total_bytes);
+
+// Whether less than a tenth of the disk that holds `path` is free.
+bool IsNearlyFull(FileSystem& fs, const std::string& path);
 
 // Whether the only thing wrong is that the disk is full.
 bool IsDiskFull(const absl::Status& status);

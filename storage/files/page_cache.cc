@@ -51,8 +51,6 @@ bool MincoreFindsAll(int descriptor, int64_t position, size_t pages) {
   return is_known && std::ranges::all_of(states, [](unsigned char state) { return state & 1; });
 }
 
-}  // namespace
-
 bool IsInPageCache(int descriptor, int64_t position, size_t count) {
   // With larger pages, the steps of a FileReaper could change bytes that a socket has not sent yet.
   if (::sysconf(_SC_PAGESIZE) != kPageBytes) return false;
@@ -63,14 +61,21 @@ bool IsInPageCache(int descriptor, int64_t position, size_t count) {
          MincoreFindsAll(descriptor, first, pages);
 }
 
-CacheVersionTracker::Reading::Reading(CacheVersionTracker& tracker)
-    : tracker_(tracker), blocks_before_(BlocksReadByThisThread()) {}
+}  // namespace
+
+CacheVersionTracker::Reading::Reading(CacheVersionTracker& tracker, int64_t position, size_t count)
+    : tracker_(tracker), blocks_before_(BlocksReadByThisThread()) {
+  if (count > 0) tracker_.IsCached(position, count);
+}
 
 CacheVersionTracker::Reading::~Reading() {
   if (BlocksReadByThisThread() != blocks_before_) tracker_.Advance();
 }
 
 CacheVersionTracker::Modifying::Modifying(CacheVersionTracker& tracker) : tracker_(tracker) {
+  // This call is about to replace the modification time. The check would slow down frequent writes.
+  constexpr int64_t kCheckAfterNs = 100'000'000;
+  if (WallNanos() - tracker_.modified_until_ns_ > kCheckAfterNs) tracker_.CheckForOtherWriter();
   ++tracker_.modifying_;
 }
 
@@ -86,14 +91,24 @@ CacheVersionTracker::CacheVersionTracker(int descriptor, bool is_new_file)
 
 void CacheVersionTracker::Advance() { version_ = ++last_cache_version; }
 
+bool CacheVersionTracker::IsCached(int64_t position, size_t count) {
+  if (IsInPageCache(descriptor_, position, count)) return true;
+  Advance();
+  return false;
+}
+
 uint64_t CacheVersionTracker::Current() {
+  CheckForOtherWriter();
+  return version_;
+}
+
+void CacheVersionTracker::CheckForOtherWriter() {
   struct stat about {};
   const bool is_known = ::fstat(descriptor_, &about) == 0;
   const int64_t modified_ns = NanosOf(about.st_mtim);
   const bool has_other_writer = modifying_ == 0 && modified_ns > modified_until_ns_ &&
                                 other_writer_ns_.exchange(modified_ns) != modified_ns;
   if (!is_known || has_other_writer) Advance();
-  return version_;
 }
 
 }  // namespace garam::storage

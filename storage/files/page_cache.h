@@ -10,16 +10,13 @@
 
 namespace garam::storage {
 
-// Whether every page of the range is in memory.
-bool IsInPageCache(int descriptor, int64_t position, size_t count);
-
-// Implements File::CacheVersion for one descriptor.
+// Implements File::IsCached and File::CacheVersion for one descriptor.
 class CacheVersionTracker {
  public:
-  // Surrounds a read. It detects whether the kernel has read from the disk, also if only ahead.
+  // Surrounds a read. The version advances before a read from the disk, and after a readahead.
   class Reading {
    public:
-    explicit Reading(CacheVersionTracker& tracker);
+    Reading(CacheVersionTracker& tracker, int64_t position, size_t count);
     ~Reading();
     Reading(const Reading&) = delete;
     Reading& operator=(const Reading&) = delete;
@@ -43,10 +40,13 @@ class CacheVersionTracker {
 
   CacheVersionTracker(int descriptor, bool is_new_file);
 
+  // The version advances if a page is missing, before anybody can read it from the disk.
+  bool IsCached(int64_t position, size_t count);
   uint64_t Current();
 
  private:
   void Advance();
+  void CheckForOtherWriter();
 
   const int descriptor_;
   std::atomic<uint64_t> version_{0};

@@ -66,7 +66,7 @@ class PosixFile final : public File {
       : fd_(fd), path_(std::move(path)), cache_(fd, is_new) {}
 
   absl::StatusOr<size_t> Read(int64_t position, char* to, size_t count) override {
-    const CacheVersionTracker::Reading reading(cache_);
+    const CacheVersionTracker::Reading reading(cache_, position, count);
     size_t done = 0;
     while (done < count) {
       const ssize_t n = Uninterrupted([&] {
@@ -80,7 +80,7 @@ class PosixFile final : public File {
   }
 
   absl::StatusOr<std::optional<size_t>> TryRead(int64_t position, char* to, size_t count) override {
-    const CacheVersionTracker::Reading reading(cache_);
+    const CacheVersionTracker::Reading reading(cache_, position, count);
     iovec target{to, count};
     const ssize_t n =
         Uninterrupted([&] { return ::preadv2(fd_.get(), &target, 1, position, RWF_NOWAIT); });
@@ -168,14 +168,13 @@ class PosixFile final : public File {
   }
 
   bool IsCached(int64_t position, size_t count) override {
-    return IsInPageCache(fd_.get(), position, count);
+    return cache_.IsCached(position, count);
   }
 
   std::optional<uint64_t> CacheVersion() override { return cache_.Current(); }
 
   absl::StatusOr<std::optional<size_t>> TrySend(int socket, int64_t position,
                                                 size_t count) override {
-    if (!IsCached(position, count)) return std::optional<size_t>();
     off_t at = position;
     const ssize_t n = Uninterrupted([&] { return ::sendfile(socket, fd_.get(), &at, count); });
     if (n > 0) return std::optional(static_cast<size_t>(n));

@@ -8,7 +8,7 @@
 // Three rules make that safe:
 //
 // 1. A record is valid only while RocksDB has its *token*: a random number that is stored with the
-//    name of one segment, before the first record. A log deletes its token (WriteOp::kLeaveJournal)
+//    name of one segment, before the first record. A log deletes its token, after a sync,
 //    before it truncates, rolls or closes, and the token goes with the log's other rows. Valid
 //    records therefore never overlap, and may be replayed in any order and any number of times.
 // 2. The journal alternates between two files. It overwrites a file only after every log with

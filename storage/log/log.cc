@@ -164,7 +164,7 @@ uint64_t Log::Write(LogWrite write) {
     }
   }
   for (const LogEntry& entry : write.entries) {
-    if (absl::Status appended = Append(entry); !appended.ok()) {
+    if (absl::Status appended = Append(entry, entry.term == write.verified_term); !appended.ok()) {
       pipeline_.Fail(appended);
       return ends_.written_seq();
     }
@@ -198,7 +198,7 @@ absl::Status Log::CheckEntry(const LogEntry& entry) const {
       absl::StrCat(context_.dir, ": entry ", entry.index.value(), " was rejected: ", wrong));
 }
 
-absl::Status Log::Append(const LogEntry& entry) {
+absl::Status Log::Append(const LogEntry& entry, bool is_verified) {
   RETURN_IF_ERROR(CheckEntry(entry));
   Segment& segment = active();
   GARAM_CHECK(!segment.rolled && !segment.sealed && segment.end.index == entry.index,
@@ -225,7 +225,7 @@ absl::Status Log::Append(const LogEntry& entry) {
   if (frame.batch && segment.end.offset == segment.header.base_offset) {
     segment.first_timestamp_ms = RecordBatchView(frame.at).max_timestamp_ms();
   }
-  if (frame.batch) {
+  if (frame.batch && is_verified) {
     const int64_t position = segment.end.position;
     segment.verified.Add(position, position + std::ssize(bytes), context_.env.clock.Mono());
   }
@@ -340,7 +340,8 @@ absl::Status Log::Truncate(LogIndex from) {
   segment.index->TruncateFrom(from);
   segment.index_rows = std::min(segment.index_rows, segment.index->rows().size());
   pipeline_.OnTruncated(end);
-  if (mark_.MayCover(end.at.index)) mark_.Lower(end, queue_.Rows());
+  // The mark may only have been staged, by a job that fails before its sync.
+  if (mark_.MayCover(end.at.index)) mark_.Lower(end, queue_.RowsAfterSync());
   for (std::shared_ptr<SegmentFile>& file : removed) queue_.Remove(std::move(file));
   queue_.Truncate(segment.file, end.at.position);
   ends_.Truncate(from, end);

@@ -183,8 +183,10 @@ class Log {
   // [start_offset(), written_offset()]; IsDamaged if the batch at `from` is not what was written.
   // Calls `done` inside if the bytes are few and in memory, else later.
   void Read(Offset from, Offset end, size_t bytes_max, ReadDone done);
-  // Whether ReadRange may be called, and is cheaper than Read for batches that go to a socket.
+  // Whether the next two may be called, and are cheaper than Read for batches that go to a socket.
   bool OffersRange(Offset from, Offset end, size_t bytes_max) const;
+  // The result of ReadRange, if it needs no read: the batches were verified, and are still cached.
+  std::optional<SegmentRange> FindVerifiedRange(Offset from, Offset end, size_t bytes_max);
   // As Read, for committed batches that stay in their file. It may stop earlier. The result is
   // empty if the log's segments have changed meanwhile.
   void ReadRange(Offset from, Offset end, size_t bytes_max, RangeDone done);
@@ -224,7 +226,7 @@ class Log {
   // The first point from `at` on that satisfies `reached`.
   absl::StatusOr<SegmentPoint> Walk(const Segment& segment, SegmentPoint at,
                                     absl::FunctionRef<bool(const SegmentPoint&)> reached);
-  absl::Status Append(const LogEntry& entry);
+  absl::Status Append(const LogEntry& entry, bool is_verified);
   absl::Status CheckEntry(const LogEntry& entry) const;
   void BeginSegment(const SegmentHeader& header);
 
@@ -245,7 +247,6 @@ class Log {
   void TakeInstalled(RecoveredLog found);
 
   // log_ranges.cc.
-  std::optional<SegmentRange> FindVerified(const Segment& segment, const ReadPlan& plan) const;
   void EndAtIndexRow(const Segment& segment, ReadPlan& plan) const;
 
   // log_reads.cc.
@@ -257,6 +258,7 @@ class Log {
   std::shared_ptr<ReadPlan> PlanBatches(Offset from, Offset end, size_t bytes_max) const;
   std::shared_ptr<ReadPlan> PlanEntries(LogIndex from, LogIndex last, size_t bytes_max) const;
   void Run(std::shared_ptr<ReadPlan> plan, ResultDone done);
+  void RunLarge(std::shared_ptr<ReadPlan> plan, ResultDone done);
   void RunOnPool(std::shared_ptr<ReadPlan> plan, ResultDone done);
   void Finish(absl::StatusOr<ReadResult> result, ResultDone done);
   // Tells the observer of damage.

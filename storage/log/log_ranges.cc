@@ -24,7 +24,7 @@ bool Log::OffersRange(Offset from, Offset end, size_t bytes_max) const {
   }
   const Segment& segment = *segments_[SegmentOfOffset(from)];
   // The gaps of a compacted segment would end each range after a few batches.
-  if (segment.compacted || segment.bypasses_page_cache) return false;
+  if (segment.compacted || context_.env.clock.Mono() < segment.uncached_until) return false;
   if (segment.index == nullptr) return true;
   const SegmentPoint& last =
       end >= segment.end.offset ? segment.end : segment.index->FindOffset(end);
@@ -32,17 +32,24 @@ bool Log::OffersRange(Offset from, Offset end, size_t bytes_max) const {
          static_cast<int64_t>(context_.options.range_bytes_min);
 }
 
-// The pages may have been evicted. SegmentRange::TrySend notices that.
-std::optional<SegmentRange> Log::FindVerified(const Segment& segment, const ReadPlan& plan) const {
-  const std::optional<SegmentPoint>& begin = plan.segments.front().start;
-  if (segment.index == nullptr || !begin || begin->offset != plan.from) return std::nullopt;
+std::optional<SegmentRange> Log::FindVerifiedRange(Offset from, Offset end, size_t bytes_max) {
+  Segment& segment = *segments_[SegmentOfOffset(from)];
+  const std::shared_ptr<File> file = segment.file->GetIfOpen();
+  const std::optional<uint64_t> version = file != nullptr ? file->CacheVersion() : std::nullopt;
+  if (!version || segment.index == nullptr) return std::nullopt;
+  segment.verified.SetCacheVersion(*version);
+  const std::optional<SegmentPoint> begin = PlanBatches(from, end, bytes_max)->segments[0].start;
+  if (!begin || begin->offset != from) return std::nullopt;
   const int64_t limit =
-      std::min(begin->position + static_cast<int64_t>(plan.bytes_max),
+      std::min(begin->position + static_cast<int64_t>(bytes_max),
                segment.verified.EndFrom(begin->position, context_.env.clock.Mono()));
-  const SegmentPoint end = LastPointBefore(*segment.index, WrittenEndOf(segment), limit, plan.end);
+  const SegmentPoint last = LastPointBefore(*segment.index, WrittenEndOf(segment), limit, end);
   const auto bytes_min = static_cast<int64_t>(context_.options.range_bytes_min / 2);
-  if (end.position - begin->position <= bytes_min) return std::nullopt;
-  return SegmentRange{segment.file, *begin, end, segment.verified.cache_version()};
+  if (last.position - begin->position <= bytes_min) return std::nullopt;
+  SegmentRange range{segment.file, *begin, last, version};
+  if (!file->IsCached(begin->position, range.size())) return std::nullopt;
+  KeepCursor({segment.header.base_index, last});
+  return range;
 }
 
 // The next read can use verified bytes only if it knows its position without reading the file.
@@ -55,28 +62,23 @@ void Log::EndAtIndexRow(const Segment& segment, ReadPlan& plan) const {
 }
 
 void Log::ReadRange(Offset from, Offset end, size_t bytes_max, RangeDone done) {
+  if (std::optional<SegmentRange> range = FindVerifiedRange(from, end, bytes_max)) {
+    return std::move(done)(std::move(range));
+  }
   const SegmentPtr& segment = segments_[SegmentOfOffset(from)];
   std::shared_ptr<ReadPlan> plan = PlanBatches(from, end, bytes_max);
   plan->kind = ReadPlan::Kind::kRange;
-  const std::shared_ptr<File> file = segment->file->GetIfOpen();
-  const std::optional<uint64_t> version = file != nullptr ? file->CacheVersion() : std::nullopt;
-  if (version) {
-    segment->verified.SetCacheVersion(*version);
-    if (std::optional<SegmentRange> range = FindVerified(*segment, *plan)) {
-      KeepCursor({segment->header.base_index, range->end});
-      return std::move(done)(std::move(range));
-    }
-  }
   EndAtIndexRow(*segment, *plan);
-  RunOnPool(std::move(plan), [this, segment, version, changes = truncations_,
-                              done = std::move(done)](absl::StatusOr<ReadResult> result) mutable {
+  RunLarge(std::move(plan), [this, segment, version = segment->verified.cache_version(),
+                             changes = truncations_,
+                             done = std::move(done)](absl::StatusOr<ReadResult> result) mutable {
     if (changes != truncations_) return std::move(done)(std::optional<SegmentRange>());
     if (!result.ok()) return std::move(done)(ReadFailed(result.status()));
     KeepCursor(result->stopped);
-    segment->bypasses_page_cache = result->bypasses_page_cache;
+    const MonoTime now = context_.env.clock.Mono();
+    if (result->is_uncached) segment->uncached_until = now + VerifiedRanges::kLifetime;
     if (result->range && version == segment->verified.cache_version()) {
-      segment->verified.Add(result->range->begin.position, result->range->end.position,
-                            context_.env.clock.Mono());
+      segment->verified.Add(result->range->begin.position, result->range->end.position, now);
     }
     std::move(done)(std::move(result->range));
   });

@@ -301,7 +301,7 @@ absl::Status LogReader::ReadSegment(const ReadPlan& plan, const SegmentView& vie
     result.stopped = {view.header.base_index, *view.start};
     absl::Status verified = VerifyBatches(plan, view, *file, mode, result.stopped.at, result.range);
     if (!result.range || (!verified.ok() && !IsDamaged(verified))) return verified;
-    result.bypasses_page_cache = !file->IsCached(result.range->end.position - 1, 1);
+    result.is_uncached = !file->IsCached(result.range->end.position - 1, 1);
     return absl::OkStatus();
   }
   ASSIGN_OR_RETURN(std::optional<SegmentPoint> found,

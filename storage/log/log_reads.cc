@@ -75,11 +75,22 @@ void Log::AddView(ReadPlan& plan, const Segment& segment) const {
 }
 
 void Log::Run(std::shared_ptr<ReadPlan> plan, ResultDone done) {
-  if (IsLargeRead(*plan)) return RunOnPool(std::move(plan), std::move(done));
+  if (IsLargeRead(*plan)) return RunLarge(std::move(plan), std::move(done));
   plan->terms = terms_;
   absl::StatusOr<ReadResult> result = reader_.Execute(*plan, IoMode::kNoWait);
   if (!IsWouldBlock(result.status())) return Finish(std::move(result), std::move(done));
   RunOnPool(std::move(plan), std::move(done));
+}
+
+// Cached bytes must not wait behind other clients' disk reads.
+void Log::RunLarge(std::shared_ptr<ReadPlan> plan, ResultDone done) {
+  plan->terms = terms_;
+  pending_.SubmitCompute(
+      [this, plan] { return reader_.Execute(*plan, IoMode::kNoWait); },
+      [this, plan, done = std::move(done)](absl::StatusOr<ReadResult>&& read) mutable {
+        if (IsWouldBlock(read.status())) return RunOnPool(std::move(plan), std::move(done));
+        Finish(std::move(read), std::move(done));
+      });
 }
 
 void Log::RunOnPool(std::shared_ptr<ReadPlan> plan, ResultDone done) {

@@ -83,6 +83,8 @@ struct LogWrite {
   // Then append these, contiguous from last_index() + 1. A kRoll is the last entry of its segment.
   // A kSetLogStart advances start_offset() once it is committed.
   std::vector<LogEntry> entries;
+  // This process has checked the CRCs of the batches of this term, because it is their leader.
+  std::optional<Term> verified_term{};
 };
 
 // The progress of Log::Check.

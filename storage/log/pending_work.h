@@ -31,6 +31,10 @@ class PendingWork {
   void SubmitBulk(Work work, Done done) {
     pool_.SubmitBulk(CountedJob(std::move(work), std::move(done)));
   }
+  template <class Work, class Done>
+  void SubmitCompute(Work work, Done done) {
+    pool_.SubmitCompute(CountedJob(std::move(work), std::move(done)));
+  }
 
   // Count work that the caller schedules itself. End must be that work's last use of the log.
   void Begin() { ++count_; }

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
+#include "common/clock.h"
 #include "common/ids.h"
 #include "storage/files/file_system.h"
 #include "storage/format/frame.h"
@@ -78,7 +79,8 @@ struct Segment {
   // Null for a sealed segment whose rows nobody asked for yet. Never changed once sealed.
   std::shared_ptr<SegmentIndex> index;
   VerifiedRanges verified;
-  bool bypasses_page_cache = false;  // Bytes were not cached right after a read, as on ZFS.
+  // Bytes were not cached right after a read, as on ZFS, so ranges are pointless until this time.
+  MonoTime uncached_until{};
 
   int64_t size_bytes() const {
     return end.position + (sealed ? static_cast<int64_t>(kFooterBytes) : 0);

@@ -11,9 +11,13 @@ namespace garam::storage {
 absl::StatusOr<std::optional<size_t>> SegmentRange::TrySend(int socket, size_t skipped,
                                                             size_t count) const {
   const std::shared_ptr<File> open = file->GetIfOpen();
-  if (open == nullptr || (cache_version && open->CacheVersion() != cache_version))
+  const int64_t position = begin.position + static_cast<int64_t>(skipped);
+  // In this order, because another thread's read changes the version before it brings the pages.
+  if (open == nullptr || !open->IsCached(position, count) ||
+      (cache_version && open->CacheVersion() != cache_version)) {
     return std::optional<size_t>();
-  return open->TrySend(socket, begin.position + static_cast<int64_t>(skipped), count);
+  }
+  return open->TrySend(socket, position, count);
 }
 
 absl::StatusOr<Bytes> SegmentRange::Load() const {
@@ -21,6 +25,7 @@ absl::StatusOr<Bytes> SegmentRange::Load() const {
   MutableBuffer buffer(size());
   ASSIGN_OR_RETURN(const size_t count,
                    ReadAt(*open, IoMode::kWait, begin.position, buffer.data(), size()));
+  if (count < size()) return absl::NotFoundError(absl::StrCat(file->path(), " was deleted"));
   std::string_view rest(buffer.data(), count);
   SegmentPoint at = begin;
   Frame frame;

@@ -1,6 +1,6 @@
 // Consecutive verified batches in a segment file, which a socket can send from the page cache
-// without a copy. The file is not freed while a range refers to it, even if its log has deleted or
-// compacted it.
+// without a copy. If the log deletes or compacts the segment, its file is not freed while a range
+// refers to it. The files of a deleted partition are.
 //
 // Threads: any.
 #pragma once
@@ -25,8 +25,8 @@ struct SegmentRange {
 
   size_t size() const { return static_cast<size_t>(end.position - begin.position); }
 
-  // As File::TrySend, for `count` bytes after the first `skipped` of the range. Also nothing if the
-  // cache version has changed.
+  // As File::TrySend, for `count` bytes after the first `skipped` of the range. Also nothing if
+  // they are not cached, or if the cache version has changed.
   absl::StatusOr<std::optional<size_t>> TrySend(int socket, size_t skipped, size_t count) const;
   // Reads and verifies the whole range. Blocks. IsDamaged if the file has other bytes now.
   absl::StatusOr<Bytes> Load() const;

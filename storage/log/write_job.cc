@@ -84,7 +84,8 @@ absl::Status WriteJob::RunOp(FileSystem& fs, KvStore& kv, const std::string& dir
       return fs.SyncDirectory(dir);
     case WriteOp::Kind::kSyncNames:
       return fs.SyncDirectory(dir);
-    case WriteOp::Kind::kLeaveJournal:
+    case WriteOp::Kind::kRowsAfterSync:
+      if (*names_changed) RETURN_IF_ERROR(fs.SyncDirectory(dir));
       RETURN_IF_ERROR(SyncDirty());
       [[fallthrough]];
     case WriteOp::Kind::kRows:

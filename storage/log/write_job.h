@@ -34,7 +34,7 @@ struct WriteOp {
                  // `replaced`, which had that name, is as if it were removed.
     kSyncNames,  // Makes durable which names there are.
     kRows,       // Writes `rows`, synced: what follows must not be seen without them.
-    kLeaveJournal,  // Syncs the dirty files, and then is a kRows that deletes the journal token.
+    kRowsAfterSync,  // Syncs the dirty files and the changed names, and then is a kRows.
   };
   Kind kind;
   std::shared_ptr<SegmentFile> file;

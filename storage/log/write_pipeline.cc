@@ -265,7 +265,7 @@ void WritePipeline::SubmitToJournal(std::unique_ptr<WriteJob> job) {
 // deletion of their token, which makes them invalid.
 void WritePipeline::LeaveJournal() {
   if (std::exchange(journal_token_, 0) == 0 || failed()) return;
-  rows_.StageDropJournalToken(queue_.LeaveJournal());
+  rows_.StageDropJournalToken(queue_.RowsAfterSync());
 }
 
 void WritePipeline::Pause(Task idle) {

@@ -44,7 +44,7 @@ void WriteQueue::Replace(FilePtr file, std::string from, FilePtr replaced) {
 
 KvBatch& WriteQueue::Rows() { return Push(WriteOp::Kind::kRows).rows; }
 
-KvBatch& WriteQueue::LeaveJournal() { return Push(WriteOp::Kind::kLeaveJournal).rows; }
+KvBatch& WriteQueue::RowsAfterSync() { return Push(WriteOp::Kind::kRowsAfterSync).rows; }
 
 void WriteQueue::SaveIndex(const Segment& segment) {
   // The pool reads the index, which is safe only because a sealed segment's index never changes.

@@ -33,7 +33,7 @@ class WriteQueue {
   void Replace(FilePtr file, std::string from, FilePtr replaced);
   // These return the operation's empty batch, which the caller fills at once.
   KvBatch& Rows();
-  KvBatch& LeaveJournal();
+  KvBatch& RowsAfterSync();
   // The next job stores the index of a sealed segment after its operations.
   void SaveIndex(const Segment& segment);
 

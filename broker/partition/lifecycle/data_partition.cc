@@ -257,10 +257,10 @@ MonoTime DataPartition::FillAgainAt(NodeId from, NodeId to, size_t bytes, MonoTi
   return std::min(at, now + kLookAtThrottle);
 }
 
-void DataPartition::GiveCopy(std::optional<CopyRequest::Piece> piece, CopyDone done) {
+void DataPartition::GiveCopy(const CopyRequest& request, CopyDone done) {
   if (!context_.open) return std::move(done)(NotLeader());
   compaction_->OnCopied();
-  context_.replica.GiveCopy(piece, std::move(done));
+  context_.replica.GiveCopy(request, std::move(done));
 }
 
 void DataPartition::Check(LogIndex from, size_t bytes_max, storage::Log::CheckDone done) {

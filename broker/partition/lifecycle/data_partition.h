@@ -99,7 +99,7 @@ class DataPartition final : public Partition,
   // As storage::Log::Check; kNotLeader once the partition is stopped.
   void Check(LogIndex from, size_t bytes_max, storage::Log::CheckDone done);
   // As Replica::GiveCopy.
-  void GiveCopy(std::optional<CopyRequest::Piece> piece, CopyDone done);
+  void GiveCopy(const CopyRequest& request, CopyDone done);
 
   const Replica& replica() const { return context_.replica; }
   const Leadership& leadership() const { return leadership_; }
@@ -185,7 +185,7 @@ class DataPartition final : public Partition,
   void OnCompacted(Offset before) override;
   void OnStillLeader(uint64_t round) override { writer_.OnStillLeader(round); }
   MonoTime CopyAgainAt(NodeId from, size_t bytes) override;
-  bool MayDelayCatchUp(NodeId follower) const override {
+  bool CommitsWithout(NodeId follower) const override {
     return leadership_.CommitsWithout(follower);
   }
 

@@ -214,6 +214,7 @@ FormationProposal FromProto(const control::FormationProposal& from) {
 }
 
 void ToProto(const CopyRequest& from, control::CopyRequest& to) {
+  if (from.requester != kNoNode) to.set_requester(from.requester.value());
   to.set_group(from.group.value());
   if (!from.piece) return;
   to.mutable_piece()->set_base_index(from.piece->base_index.value());
@@ -223,6 +224,7 @@ void ToProto(const CopyRequest& from, control::CopyRequest& to) {
 
 CopyRequest FromProto(const control::CopyRequest& from) {
   CopyRequest request{RaftGroupId(from.group()), std::nullopt};
+  if (from.has_requester()) request.requester = NodeId(from.requester());
   if (from.has_piece()) {
     request.piece = {LogIndex(from.piece().base_index()), from.piece().position(),
                      from.piece().bytes_max()};

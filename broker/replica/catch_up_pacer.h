@@ -1,0 +1,54 @@
+// Delays what one leader sends to followers that no client waits for, until the broker's budget for
+// background work allows it (docs/design/scheduling.md#background-work). As many bytes as the log
+// gains meanwhile are not delayed, so every follower catches up eventually.
+//
+// Threads:   the shard's.
+// Ownership: the scheduler outlives it. Steps that are waiting are destroyed with it.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <utility>
+
+#include "common/background/scheduler.h"
+#include "common/ids.h"
+#include "common/lifetime.h"
+
+namespace garam {
+
+class CatchUpPacer {
+ public:
+  // Limits the burst of a follower that has asked for nothing for a while.
+  static constexpr uint64_t kFreeBytesMax = 8 << 20;
+
+  CatchUpPacer(BackgroundScheduler& scheduler, std::function<bool(NodeId follower)> may_delay)
+      : scheduler_(scheduler), may_delay_(std::move(may_delay)) {}
+
+  // Runs `step`, which sends about `bytes` to `follower`, inside this call or later.
+  void Run(NodeId follower, size_t bytes, Task step);
+  void OnAppended(size_t bytes) { appended_ += bytes; }
+  // Runs the waiting steps that may no longer be delayed, or for which the log has gained enough.
+  void RunDue();
+
+ private:
+  struct Waiting {
+    NodeId follower;
+    size_t bytes = 0;
+    Task step;
+    Lifetime lifetime;
+  };
+
+  bool TakeFreeBytes(NodeId follower, size_t bytes);
+  void RunWaiting(uint64_t id);
+
+  BackgroundScheduler& scheduler_;
+  const std::function<bool(NodeId)> may_delay_;
+  uint64_t appended_ = 0;
+  std::map<NodeId, uint64_t> free_from_;  // The part of `appended_` that a follower has used.
+  std::map<uint64_t, Waiting> waiting_;
+  uint64_t last_id_ = 0;
+};
+
+}  // namespace garam
