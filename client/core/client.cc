@@ -10,6 +10,7 @@
 #include "client/core/secure_connection.h"
 #include "proto/kafka/describe_read_only_partitions.h"
 #include "proto/kafka/find_coordinator.h"
+#include "security/sasl/token_sources.h"
 
 namespace garam::client {
 namespace {
@@ -249,14 +250,14 @@ absl::Status Client::Exchange(const Target& target, kafka::ApiKey api, Encode en
                               Decode decode) {
   const Time begin = network_.Now();
   const Time end = begin + settings_.api_timeout;
-  absl::Status broker_error;  // The last error that a broker returned.
+  absl::Status broker_error;  // The last error of a broker, or of the token source.
   for (milliseconds pause = settings_.retry_backoff;;
        pause = std::min(2 * pause, settings_.retry_backoff_max)) {
     const Time deadline = std::min(end, network_.Now() + settings_.request_timeout);
     const absl::Status status = AsKafkaError(Attempt(target, api, encode, decode, deadline));
     const ErrorCode code = CodeOf(status);
     if (!IsWorthRetrying(status, begin)) return status;
-    if (!IsConnectionGone(code)) broker_error = status;
+    if (!IsConnectionGone(code) || sasl::IsTokenOutage(status)) broker_error = status;
     cluster_.reset();
     nodes_.clear();
     if (network_.Now() + pause >= end) break;

@@ -12,6 +12,7 @@
 #include "common/status.h"
 #include "proto/kafka/frame.h"
 #include "proto/kafka/sasl_authenticate.h"
+#include "security/sasl/token_sources.h"
 
 namespace garam::client {
 namespace {
@@ -50,7 +51,11 @@ absl::StatusOr<kafka::SaslHandshakeResponse> DecodeSaslHandshake(Bytes response)
 
 absl::StatusOr<Login> Login::Begin(const Security& security, std::string peer) {
   auto exchange = sasl::BeginLogin(*security.login, SystemClock().WallMs());
-  if (!exchange.ok()) return LoginError(std::string(exchange.status().message()));
+  if (!exchange.ok()) {
+    const std::string message(exchange.status().message());
+    if (!sasl::IsTokenOutage(exchange.status())) return LoginError(message);
+    return sasl::AsTokenOutage(KafkaError(kafka::ErrorCode::kNetworkException, message));
+  }
   Login login;
   login.peer_ = std::move(peer);
   login.mechanism_ = security.login->mechanism;

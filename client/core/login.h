@@ -2,7 +2,7 @@
 // token. It does no I/O on the connection, so blocking and non-blocking clients share it.
 //
 // Threads: one.
-// Errors:  KafkaError. None is retriable, and each includes the remedy.
+// Errors:  KafkaError, with the remedy. Only an outage of the token source is retriable.
 #pragma once
 
 #include <chrono>

@@ -41,11 +41,23 @@ class SecuredConnection final : public Connection {
   }
 
   absl::StatusOr<Bytes> Call(const std::vector<Bytes>& frame, Time deadline) override {
-    if (renew_at_ && network_.Now() >= *renew_at_) RETURN_IF_ERROR(LogIn(deadline));
+    if (renew_at_ && network_.Now() >= *renew_at_) RETURN_IF_ERROR(Renew(deadline));
     return CallAndDiagnose(frame, deadline);
   }
 
  private:
+  absl::Status Renew(Time deadline) {
+    if (renewed_at_ && network_.Now() - *renewed_at_ < kReauthenticationIntervalMin) {
+      ASSIGN_OR_RETURN(connection_, network_.Connect(peer_, deadline));
+      renewed_at_.reset();
+      responses_ = 0;
+      return Start(deadline);
+    }
+    RETURN_IF_ERROR(LogIn(deadline));
+    renewed_at_ = network_.Now();
+    return absl::OkStatus();
+  }
+
   absl::Status LogIn(Time deadline) {
     ASSIGN_OR_RETURN(Login login, Login::Begin(security_, peer_.ToString()));
     const Time begin = network_.Now();
@@ -72,11 +84,12 @@ class SecuredConnection final : public Connection {
     return response;
   }
 
-  const std::unique_ptr<Connection> connection_;
+  std::unique_ptr<Connection> connection_;
   Network& network_;
   const Endpoint peer_;
   const Security security_;
   std::optional<Time> renew_at_;
+  std::optional<Time> renewed_at_;  // On this connection.
   int64_t responses_ = 0;
 };
 

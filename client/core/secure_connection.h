@@ -5,6 +5,7 @@
 //          includes the remedy (IsAuthenticationError in errors.h).
 #pragma once
 
+#include <chrono>
 #include <memory>
 
 #include "absl/status/statusor.h"
@@ -13,10 +14,14 @@
 
 namespace garam::client {
 
+// Brokers reject more frequent re-authentications on one connection.
+inline constexpr std::chrono::seconds kReauthenticationIntervalMin{1};
+
 // `connection` is new and leads to `peer`. `network` must outlive the result.
 //
-// The result logs in again before its SASL session expires. If the broker closes it early, it finds
-// out whether the listener has another security protocol, and reports that instead.
+// The result logs in again before its SASL session expires, on a new connection if necessary. If
+// the broker closes it early, it finds out whether the listener has another security protocol, and
+// reports that instead.
 absl::StatusOr<std::unique_ptr<Connection>> Secure(std::unique_ptr<Connection> connection,
                                                    Network& network, const Endpoint& peer,
                                                    const Security& security, Time deadline);

@@ -2,11 +2,15 @@
 
 #include <fmt/format.h>
 
+#include <atomic>
 #include <boost/json/value.hpp>
+#include <chrono>
 #include <cmath>
 #include <utility>
 
+#include "absl/strings/cord.h"
 #include "absl/strings/numbers.h"
+#include "common/clock.h"
 #include "common/mutex.h"
 #include "common/status.h"
 #include "common/text/text_file.h"
@@ -19,6 +23,9 @@ namespace garam::sasl {
 namespace {
 
 constexpr std::string_view kTokenUrlKey = "sasl.oauthbearer.token.endpoint.url";
+constexpr char kTokenOutagePayload[] = "garam/token-outage";
+// A token that expires sooner might reach the broker too late, which would end the client.
+constexpr int64_t kCachedTokenLifetimeMinMs = 1000;
 
 // The settings that turn the text of a token into a BearerToken.
 struct TokenReader {
@@ -58,15 +65,23 @@ class FileTokens final : public TokenSource {
       : reader_(std::move(reader)), path_(std::move(path)) {}
 
   absl::StatusOr<BearerToken> Obtain(int64_t /*now_ms*/) override {
+    absl::StatusOr<BearerToken> token = ReadFile();
+    if (token.ok()) has_supplied_ = true;
+    if (token.ok() || !has_supplied_) return token;
+    return AsTokenOutage(token.status());  // Another process may be replacing the file.
+  }
+
+ private:
+  absl::StatusOr<BearerToken> ReadFile() const {
     ASSIGN_OR_RETURN(const std::string text, ReadTextFile(path_));
     absl::StatusOr<BearerToken> token = reader_.Read(text);
     if (token.ok()) return token;
     return InvalidSetting(fmt::format("{}: {}", path_, std::string(token.status().message())));
   }
 
- private:
   const TokenReader reader_;
   const std::string path_;
+  std::atomic<bool> has_supplied_ = false;
 };
 
 class EndpointTokens final : public TokenSource {
@@ -75,24 +90,35 @@ class EndpointTokens final : public TokenSource {
       : reader_(std::move(reader)), request_(std::move(request)) {}
 
   absl::StatusOr<BearerToken> Obtain(int64_t now_ms) override {
+    const MonoTime begin = SystemClock().Mono();
     const MutexLock lock(mutex_);
     if (token_ && now_ms < reuse_until_ms_) return *token_;
-    ASSIGN_OR_RETURN(const ProviderResponse response, AskProvider(request_));
-    ASSIGN_OR_RETURN(token_, TokenIn(response));
+    absl::StatusOr<BearerToken> fresh = Request();
+    if (fresh.ok()) {
+      token_ = *std::move(fresh);
+    } else {
+      if (!token_) return fresh;
+      now_ms += std::chrono::ceil<Millis>(SystemClock().Mono() - begin).count();
+      if (token_->expires_at_ms < now_ms + kCachedTokenLifetimeMinMs) {
+        return absl::IsUnavailable(fresh.status()) ? AsTokenOutage(fresh.status()) : fresh.status();
+      }
+    }
     reuse_until_ms_ = now_ms + (token_->expires_at_ms - now_ms) / 2;
     return *token_;
   }
 
  private:
-  absl::StatusOr<BearerToken> TokenIn(const ProviderResponse& response) const {
+  absl::StatusOr<BearerToken> Request() const {
+    ASSIGN_OR_RETURN(const ProviderResponse response, AskProvider(request_));
     const boost::json::object body = ParseJsonObject(response.body).value_or(boost::json::object());
     const std::string endpoint = "the token endpoint " + request_.url.Describe();
     if (response.status != 200 && response.status != 201) {
       const std::string reason(
           Trimmed(TextMember(body, "error") + " " + TextMember(body, "error_description")));
+      const bool is_busy =
+          response.status >= 500 || response.status == 408 || response.status == 429;
       return absl::Status(
-          response.status >= 500 ? absl::StatusCode::kUnavailable
-                                 : absl::StatusCode::kUnauthenticated,
+          is_busy ? absl::StatusCode::kUnavailable : absl::StatusCode::kUnauthenticated,
           fmt::format("{} responded with HTTP status {}{}", endpoint, response.status,
                       reason.empty() ? "" : ": " + Excerpt(reason)));
     }
@@ -224,6 +250,15 @@ absl::StatusOr<std::shared_ptr<TokenSource>> TokenSourceOf(const SettingReader& 
   request.url = *url;
   ASSIGN_OR_RETURN(request.tls, ProviderTlsSettings(module, system_properties));
   return std::make_shared<EndpointTokens>(std::move(reader), std::move(request));
+}
+
+absl::Status AsTokenOutage(absl::Status status) {
+  status.SetPayload(kTokenOutagePayload, absl::Cord());
+  return status;
+}
+
+bool IsTokenOutage(const absl::Status& status) {
+  return status.GetPayload(kTokenOutagePayload).has_value();
 }
 
 }  // namespace garam::sasl

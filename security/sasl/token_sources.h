@@ -19,4 +19,9 @@ absl::StatusOr<std::shared_ptr<TokenSource>> TokenSourceOf(const SettingReader& 
                                                            const JaasModule& module,
                                                            const TextMap& system_properties);
 
+// Marks the error of a source that has supplied a token before, and is now unavailable. Such an
+// error is worth a retry, whereas the first request more likely fails because of the settings.
+absl::Status AsTokenOutage(absl::Status status);
+bool IsTokenOutage(const absl::Status& status);
+
 }  // namespace garam::sasl

@@ -81,6 +81,7 @@ class FakeNetwork final : public Network {
   std::function<Result(const Request&)> handler;
   std::set<std::string> down;
   std::set<std::string> silent;
+  std::set<std::string> only_tls;  // These hosts respond to every request with a TLS alert.
   std::map<std::string, std::chrono::milliseconds> delays;  // Of each response, by host.
   std::vector<std::string> connected;
   int metadata_requests = 0;
@@ -112,7 +113,8 @@ class FakeNetwork final : public Network {
       std::string frame;
       for (const Bytes& piece : pieces) frame.append(piece.view());
       const bool is_tls_record = frame.starts_with("\x16\x03");
-      if (is_tls_record && network_.has_tls) return TlsError(to_.ToString() + " speaks TLS");
+      if (network_.only_tls.contains(to_.host) || (is_tls_record && network_.has_tls))
+        return TlsError(to_.ToString() + " speaks TLS");
       if (is_tls_record || is_encrypted_ != network_.has_tls) return Closed();
       const Bytes request = Bytes::Copy(std::string_view(frame).substr(4));
       kafka::Reader reader(request);
@@ -132,11 +134,14 @@ class FakeNetwork final : public Network {
       return network_.Dispatch(request);
     }
 
-    Result Handshake(const Request& request) const {
+    Result Handshake(const Request& request) {
       kafka::SaslHandshakeResponse response;
       response.mechanisms = network_.mechanisms;
       const std::string wanted(request.As<kafka::SaslHandshakeRequest>().mechanism);
-      if (response.mechanisms.empty()) {
+      const bool is_too_soon = network_.now < next_reauthentication_;
+      if (session_end_ != Time::min())
+        next_reauthentication_ = network_.now + std::chrono::seconds(1);
+      if (response.mechanisms.empty() || is_too_soon) {
         response.error_code = kafka::ErrorCode::kIllegalSaslState;
       } else if (std::ranges::count(response.mechanisms, wanted) == 0) {
         response.error_code = kafka::ErrorCode::kUnsupportedSaslMechanism;
@@ -163,6 +168,7 @@ class FakeNetwork final : public Network {
     const Endpoint to_;
     bool is_encrypted_ = false;
     Time session_end_ = Time::min();
+    Time next_reauthentication_ = Time::min();
   };
 
   Result Dispatch(const Request& request) {

@@ -6,6 +6,7 @@
 #include "client/core/client.h"
 #include "client/core/settings.h"
 #include "common/testing/status_matchers.h"
+#include "security/sasl/token_sources.h"
 #include "tests/unit/client/core/fake_network.h"
 
 namespace garam::client {
@@ -64,6 +65,37 @@ TEST_F(SecureConnectionTest, LogsInAgainOnTheSameConnectionBeforeTheSessionEnds)
   }
   EXPECT_EQ(network_.logins, 3);
   EXPECT_EQ(network_.connected.size(), 1u);
+}
+
+TEST_F(SecureConnectionTest, ReconnectsInsteadOfReauthenticatingTwiceInASecond) {
+  network_.has_tls = true;
+  network_.mechanisms = {"PLAIN"};
+  network_.session_lifetime_ms = 500;
+  Configure("SASL_SSL");
+  for (int call = 0; call < 5; ++call, network_.now += milliseconds(450)) {
+    EXPECT_THAT(Ask(), IsOk());
+  }
+  EXPECT_EQ(network_.logins, 5);
+  EXPECT_EQ(network_.connected.size(), 3u);
+}
+
+TEST_F(SecureConnectionTest, AnOutageOfTheTokenSourceIsRetriedAndNamed) {
+  struct UnavailableTokens final : sasl::TokenSource {
+    absl::StatusOr<sasl::BearerToken> Obtain(int64_t /*now_ms*/) override {
+      ++requests;
+      return sasl::AsTokenOutage(absl::UnavailableError("HTTP status 503"));
+    }
+    int requests = 0;
+  };
+  const auto tokens = std::make_shared<UnavailableTokens>();
+  ClientSettings settings{.bootstrap = {{"b1", 9092}}};
+  settings.security.login =
+      sasl::ClientSettings{.mechanism = sasl::Mechanism::kOAuthBearer, .tokens = tokens};
+  client_ = std::make_unique<Client>(settings, network_, [](std::string_view) {});
+  const absl::Status status = Ask();
+  EXPECT_EQ(CodeOf(status), kafka::ErrorCode::kNetworkException);
+  EXPECT_EQ(status.message(), "HTTP status 503");
+  EXPECT_GT(tokens->requests, 1);
 }
 
 TEST_F(SecureConnectionTest, AWrongPasswordIsTriedOnceAndNotShown) {

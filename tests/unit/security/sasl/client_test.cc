@@ -4,6 +4,7 @@
 
 #include "security/sasl/jwt.h"
 #include "security/sasl/text.h"
+#include "security/sasl/token_sources.h"
 #include "tests/unit/security/sasl/mock_provider.h"
 #include "tests/unit/security/sasl/sasl_fixture.h"
 
@@ -86,6 +87,7 @@ TEST_F(SaslClientTest, RereadsATokenFileAndSendsNothingButATokenCve202527817) {
   WriteFile("t", "hunter2");
   EXPECT_THAT(ObtainToken(*client, kNowMs),
               AllOf(FailsSaying("not a JWT"), Not(FailsSaying("hunter2"))));
+  EXPECT_TRUE(IsTokenOutage(ObtainToken(*client, kNowMs).status()));
 }
 
 TEST_F(SaslClientTest, RequestsATokenWithClientCredentialsAndReusesItForHalfItsLifetime) {
@@ -104,6 +106,29 @@ TEST_F(SaslClientTest, RequestsATokenWithClientCredentialsAndReusesItForHalfItsL
                                 HasSubstr("\r\n\r\ngrant_type=client_credentials&scope=a+b"))));
   EXPECT_THAT(ObtainToken(*client, kNowMs + 300'000), IsOk());
   EXPECT_EQ(provider.requests().size(), 2);
+}
+
+TEST_F(SaslClientTest, UsesTheCachedTokenWhileTheProviderFails) {
+  MockProvider provider;
+  const auto client = BearerClient("clientId=id clientSecret=s", {{kUrlKey, provider.url("/")}});
+  ASSERT_THAT(client, IsOk());
+  const auto status_after = [&](int64_t seconds) {
+    return ObtainToken(*client, kNowMs + 1000 * seconds).status();
+  };
+  provider.Respond(503, "{}");
+  EXPECT_FALSE(IsTokenOutage(status_after(0)));
+  provider.Respond(200, R"({"access_token":")" + TokenOf("app") + "\"}");
+  EXPECT_THAT(status_after(0), IsOk());
+  provider.Respond(503, "{}");
+  EXPECT_THAT(status_after(300), IsOk());
+  EXPECT_THAT(status_after(400), IsOk());
+  EXPECT_EQ(provider.requests().size(), 3) << "The next request waits for half of the time left";
+  EXPECT_TRUE(IsTokenOutage(status_after(599)));
+  provider.Respond(429, "{}");
+  EXPECT_TRUE(IsTokenOutage(status_after(600)));
+  provider.Respond(401, "{}");
+  EXPECT_TRUE(absl::IsUnauthenticated(status_after(600)));
+  EXPECT_FALSE(IsTokenOutage(status_after(600)));
 }
 
 TEST_F(SaslClientTest, ReportsTheRefusalOfTheProviderWithoutTheSecretCve202633558) {
