@@ -66,14 +66,17 @@ std::optional<std::string> UnusedKeysWarning(const Properties& properties,
                      fmt::join(unused, ", "));
 }
 
-absl::Status CheckAuthentication(const Properties& properties, Network& network) {
-  absl::StatusOr<ClientSettings> settings = SettingsOf(properties, network);
-  if (!settings.ok()) return absl::OkStatus();
+absl::Status CheckAuthentication(ClientSettings settings, Network& network) {
   // With a backoff as long as the timeout, the client does not retry.
-  settings->api_timeout = settings->retry_backoff = kAuthenticationCheckTimeout;
-  Client client(*std::move(settings), network, [](std::string_view) {});
+  settings.api_timeout = settings.retry_backoff = kAuthenticationCheckTimeout;
+  Client client(std::move(settings), network, [](std::string_view) {});
   const absl::Status status = client.Cluster().status();
   return IsAuthenticationError(status) ? status : absl::OkStatus();
+}
+
+absl::Status CheckAuthentication(const Properties& properties, Network& network) {
+  absl::StatusOr<ClientSettings> settings = SettingsOf(properties, network);
+  return settings.ok() ? CheckAuthentication(*std::move(settings), network) : absl::OkStatus();
 }
 
 }  // namespace garam::client

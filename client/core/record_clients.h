@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "absl/status/status.h"
+#include "client/core/client.h"
 #include "client/core/network.h"
 #include "client/core/security.h"
 
@@ -21,6 +22,8 @@ std::optional<std::string> UnusedKeysWarning(const Properties& properties,
 
 // Makes one attempt to reach the cluster, and fails only if its certificate or the client's login
 // is rejected. The error includes the remedy.
+absl::Status CheckAuthentication(ClientSettings settings, Network& network);
+// The same. It leaves invalid properties to the caller.
 absl::Status CheckAuthentication(const Properties& properties, Network& network);
 
 }  // namespace garam::client

@@ -88,6 +88,10 @@ pollfd PollFor(const Event* event) {
   return {.fd = event == nullptr ? -1 : event->descriptor(), .events = POLLIN, .revents = 0};
 }
 
+void SetBufferBytes(int descriptor, int option, int bytes) {
+  if (bytes > 0) setsockopt(descriptor, SOL_SOCKET, option, &bytes, sizeof(bytes));
+}
+
 // Removes the first `bytes` of `pieces`.
 void SkipWritten(std::span<iovec>& pieces, size_t bytes) {
   for (; !pieces.empty() && bytes >= pieces[0].iov_len; pieces = pieces.subspan(1)) {
@@ -130,7 +134,8 @@ bool TcpConnection::CanResolve(const std::string& host) { return Resolve(host, 0
 
 absl::StatusOr<std::unique_ptr<TcpConnection>> TcpConnection::Open(const Endpoint& to,
                                                                    Time deadline,
-                                                                   const Event* cancel) {
+                                                                   const Event* cancel,
+                                                                   SocketBufferBytes buffers) {
   if (cancel != nullptr && cancel->Wait(Time())) return absl::CancelledError();
   const Addresses addresses = Resolve(to.host, to.port);
   absl::Status last = Disconnected(fmt::format("cannot resolve {}", to.host));
@@ -141,6 +146,8 @@ absl::StatusOr<std::unique_ptr<TcpConnection>> TcpConnection::Open(const Endpoin
       continue;
     }
     std::unique_ptr<TcpConnection> connection(new TcpConnection(descriptor, to, cancel));
+    SetBufferBytes(descriptor, SO_SNDBUF, buffers.send);
+    SetBufferBytes(descriptor, SO_RCVBUF, buffers.receive);
     last = connection->Connect(*at, deadline);
     if (last.ok()) return connection;
   }
@@ -158,10 +165,6 @@ absl::Status TcpConnection::Connect(const addrinfo& address, Time deadline) {
   socklen_t size = sizeof(error);
   if (getsockopt(descriptor, SOL_SOCKET, SO_ERROR, &error, &size) != 0) error = errno;
   return error == 0 ? absl::OkStatus() : SystemError(error);
-}
-
-void TcpConnection::SetSendBufferBytes(int bytes) {
-  setsockopt(stream_.descriptor(), SOL_SOCKET, SO_SNDBUF, &bytes, sizeof(bytes));
 }
 
 absl::Status TcpConnection::StartTls(std::shared_ptr<const tls::Context> context, Time deadline) {

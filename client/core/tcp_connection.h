@@ -36,13 +36,20 @@ class Event {
   const int descriptor_;
 };
 
+// 0 keeps the system's size. The system may use a smaller size than the one given.
+struct SocketBufferBytes {
+  int send = 0;
+  int receive = 0;
+};
+
 class TcpConnection final : public Connection {
  public:
   static bool CanResolve(const std::string& host);
   // Tries each address of the host. Once `cancel` is set, every wait fails. It may be null, and
   // must outlive the connection.
   static absl::StatusOr<std::unique_ptr<TcpConnection>> Open(const Endpoint& to, Time deadline,
-                                                             const Event* cancel);
+                                                             const Event* cancel,
+                                                             SocketBufferBytes buffers = {});
 
   absl::Status StartTls(std::shared_ptr<const tls::Context> context, Time deadline) override;
   absl::StatusOr<Bytes> Call(const std::vector<Bytes>& frame, Time deadline) override;
@@ -52,9 +59,6 @@ class TcpConnection final : public Connection {
   // The next response without its length prefix. Returns nothing at `until`, or when `wake` is set,
   // which it then clears. The next call continues a response that has arrived in part.
   absl::StatusOr<std::optional<Bytes>> Receive(Time until, const Event* wake = nullptr);
-
-  // The system may use a smaller size.
-  void SetSendBufferBytes(int bytes);
 
  private:
   TcpConnection(int descriptor, Endpoint peer, const Event* cancel);

@@ -35,6 +35,18 @@ absl::Status RecordTooLarge(size_t bytes, size_t limit, std::string_view key) {
                   key));
 }
 
+absl::Status BatchTooLarge(size_t bytes, size_t limit) {
+  return client::WithHint(
+      KafkaError(ErrorCode::kMessageTooLarge,
+                 fmt::format("The record needs a batch of {} bytes, but the topic's "
+                             "max.message.bytes is {}.",
+                             bytes, limit)),
+      "Raise max.message.bytes of the topic.");
+}
+
+// The limit applies after compression, which adds some bytes to data that it cannot shrink.
+size_t BatchBytesWithin(size_t limit) { return limit - std::min(limit, 100 + limit / 128); }
+
 const PartitionResponse* FindPartition(const kafka::ProduceResponse& response, int32_t partition) {
   for (const auto& topic : response.responses) {
     for (const PartitionResponse& each : topic.partition_responses) {
@@ -91,9 +103,13 @@ std::optional<int32_t> Accumulator::Append(const EncodedRecord& record, int32_t 
 std::optional<int32_t> Accumulator::Assign(const EncodedRecord& record, int32_t partition,
                                            MonoTime created) {
   if (partition >= partition_count_) {
-    Reject(record,
-           KafkaError(ErrorCode::kUnknownTopicOrPartition,
-                      fmt::format("Topic {} has no partition {}.", settings_.topic, partition)));
+    Reject(record, NoPartitionError(partition));
+    return std::nullopt;
+  }
+  // With acks=0, the broker would not report this error.
+  if (settings_.acks == 0 && settings_.compression.codec == Compression::kNone &&
+      Batch::SizeWithOnly(record) > topic_limit_bytes_) {
+    Reject(record, BatchTooLarge(Batch::SizeWithOnly(record), topic_limit_bytes_));
     return std::nullopt;
   }
   if (partition < 0) {
@@ -138,30 +154,57 @@ void Accumulator::Release(const std::list<QueuedBatch>& finished) {
   }
 }
 
-absl::Status Accumulator::ExpiredError() const {
-  return KafkaError(
-      ErrorCode::kRequestTimedOut,
+absl::Status Accumulator::NoPartitionError(int32_t partition) const {
+  return KafkaError(ErrorCode::kUnknownTopicOrPartition,
+                    fmt::format("Topic {} has no partition {}{}.", settings_.topic, partition,
+                                partition < std::ssize(partitions_)
+                                    ? ", because it was created again with fewer partitions"
+                                    : ""));
+}
+
+absl::Status Accumulator::ExpiredError(const absl::Status& last_error) const {
+  std::string message =
       fmt::format("The record for topic {} was not acknowledged within delivery.timeout.ms ({}).",
-                  settings_.topic, std::chrono::ceil<Millis>(settings_.delivery_timeout).count()));
+                  settings_.topic, std::chrono::ceil<Millis>(settings_.delivery_timeout).count());
+  if (!last_error.ok()) message += " Last error: " + std::string(last_error.message());
+  return KafkaError(ErrorCode::kRequestTimedOut, message);
 }
 
 void Accumulator::Expire(MonoTime now) {
-  if (pending_ > 0) FailWaiting(ExpiredError(), now - settings_.delivery_timeout);
+  if (pending_ > 0) ExpireUpTo(now - settings_.delivery_timeout);
 }
 
-void Accumulator::ExpireAll() { FailWaiting(ExpiredError()); }
+void Accumulator::ExpireAll() { ExpireUpTo(MonoTime::max()); }
+
+void Accumulator::ExpireUpTo(MonoTime created_max) {
+  FailUnassigned(ExpiredError(metadata_error_), created_max);
+  for (PartitionQueue& queue : partitions_) ExpireUpTo(created_max, queue);
+}
+
+void Accumulator::ExpireUpTo(MonoTime created_max, PartitionQueue& queue) {
+  if (queue.is_empty()) return;
+  absl::Status cause =
+      queue.leader() < 0 ? KafkaError(ErrorCode::kLeaderNotAvailable) : absl::OkStatus();
+  if (queue.needs_producer_id()) cause.Update(producer_id_error_);
+  cause.Update(queue.last_error());
+  queue.FailWaiting(ExpiredError(cause), created_max);
+}
 
 void Accumulator::Fail(const absl::Status& status) {
   failure_.Update(status);
   FailWaiting(failure_);
 }
 
-void Accumulator::FailWaiting(const absl::Status& status, MonoTime created_max) {
+void Accumulator::FailWaiting(const absl::Status& status) {
+  FailUnassigned(status);
+  for (PartitionQueue& queue : partitions_) queue.FailWaiting(status);
+}
+
+void Accumulator::FailUnassigned(const absl::Status& status, MonoTime created_max) {
   while (!unassigned_.empty() && unassigned_.front().created <= created_max) {
     Reject({unassigned_.front().info, unassigned_.front().contents}, status);
     unassigned_.pop_front();
   }
-  for (PartitionQueue& queue : partitions_) queue.FailWaiting(status, created_max);
 }
 
 std::set<int32_t> Accumulator::LeadersWithRecords() const {
@@ -245,6 +288,9 @@ void Accumulator::OnDisconnected(int32_t broker, const absl::Status& status, Mon
   Broker& from = brokers_.at(broker);
   from.not_before = now + settings_.reconnect.After(++from.failures);
   metadata_schedule_.Hasten();
+  for (PartitionQueue& queue : partitions_) {
+    if (queue.leader() == broker && !queue.is_empty()) queue.set_last_error(status);
+  }
   for (const Request& request : std::exchange(from.in_flight, {})) {
     for (QueuedBatch* const batch : request) OnResult(broker, *batch, status, -1, now);
   }
@@ -259,13 +305,20 @@ bool Accumulator::OnResult(int32_t broker, QueuedBatch& batch, const absl::Statu
   if (status.ok()) return queue.leader() != broker || queue.needs_producer_id();
   if (kafka::IsRetriable(CodeOf(status))) metadata_schedule_.Hasten();
   if (!failure_.ok()) queue.FailWaiting(failure_);
+  if (batch.partition >= partition_count_) queue.FailWaiting(NoPartitionError(batch.partition));
   // A partition whose every attempt times out would otherwise be in flight at each call of Expire.
-  queue.FailWaiting(ExpiredError(), now - settings_.delivery_timeout);
+  ExpireUpTo(now - settings_.delivery_timeout, queue);
   return true;
+}
+
+void Accumulator::SetTopicLimit(size_t bytes) {
+  topic_limit_bytes_ = bytes;
+  for (PartitionQueue& queue : partitions_) queue.LimitBatchBytes(BatchBytesWithin(bytes));
 }
 
 void Accumulator::OnMetadata(const absl::StatusOr<kafka::MetadataResponse>& metadata,
                              MonoTime now) {
+  metadata_error_ = metadata.status();
   if (!metadata.ok()) return OnMetadataError(metadata.status(), now);
   topic_missing_since_.reset();
   topic_error_ = absl::OkStatus();
@@ -293,7 +346,11 @@ bool Accumulator::UpdateLeaders(const kafka::MetadataResponse::MetadataResponseT
   while (std::ssize(partitions_) < partition_count_) {
     const auto index = static_cast<int32_t>(partitions_.size());
     PartitionQueue& queue = partitions_.emplace_back(settings_, index, finished_);
+    queue.LimitBatchBytes(BatchBytesWithin(topic_limit_bytes_));
     if (producer_.id >= 0) queue.SetProducerId(producer_.id, producer_.epoch);
+  }
+  for (int32_t gone = partition_count_; gone < std::ssize(partitions_); ++gone) {
+    partitions_[static_cast<size_t>(gone)].FailWaiting(NoPartitionError(gone));
   }
   bool has_changed = false;
   for (const auto& each : topic.partitions) {
@@ -326,6 +383,7 @@ void Accumulator::OnMetadataError(const absl::Status& status, MonoTime now) {
 }
 
 void Accumulator::OnProducerId(const absl::StatusOr<ProducerStamp>& producer) {
+  producer_id_error_ = producer.status();
   if (!producer.ok()) {
     if (!kafka::IsRetriable(CodeOf(producer.status()))) return Fail(producer.status());
     return producer_id_schedule_.Hasten();

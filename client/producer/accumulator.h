@@ -76,6 +76,8 @@ class Accumulator {
   RequestSchedule& metadata_schedule() { return metadata_schedule_; }
   // A response has exactly the topic, with its partitions.
   void OnMetadata(const absl::StatusOr<kafka::MetadataResponse>& metadata, MonoTime now);
+  // The topic's max.message.bytes. Call it before OnMetadata, which assigns the waiting records.
+  void SetTopicLimit(size_t bytes);
   bool knows_topic() const { return partition_count_ > 0; }
   // Since when the brokers have responded with an error for the topic.
   std::optional<MonoTime> topic_missing_since() const { return topic_missing_since_; }
@@ -111,8 +113,12 @@ class Accumulator {
   absl::Status Check(const EncodedRecord& record) const;
   std::optional<int32_t> Assign(const EncodedRecord& record, int32_t partition, MonoTime created);
   void Reject(const EncodedRecord& record, const absl::Status& status);
-  void FailWaiting(const absl::Status& status, MonoTime created_max = MonoTime::max());
-  absl::Status ExpiredError() const;
+  void FailWaiting(const absl::Status& status);
+  void FailUnassigned(const absl::Status& status, MonoTime created_max = MonoTime::max());
+  void ExpireUpTo(MonoTime created_max);
+  void ExpireUpTo(MonoTime created_max, PartitionQueue& queue);
+  absl::Status ExpiredError(const absl::Status& last_error) const;
+  absl::Status NoPartitionError(int32_t partition) const;
   // Returns the same as OnResponse.
   bool OnResult(int32_t broker, QueuedBatch& batch, const absl::Status& status, int64_t base_offset,
                 MonoTime now);
@@ -130,12 +136,15 @@ class Accumulator {
   std::deque<PartitionQueue> partitions_;
   int32_t partition_count_ = 0;
   Uuid topic_id_;
+  size_t topic_limit_bytes_ = SIZE_MAX;
   std::map<int32_t, Broker> brokers_;
   ProducerStamp producer_;
   size_t pending_ = 0;
   size_t used_bytes_ = 0;
   bool is_in_transaction_ = false;
   std::optional<MonoTime> topic_missing_since_;
+  absl::Status metadata_error_;  // Of the last attempt, like the next.
+  absl::Status producer_id_error_;
   absl::Status topic_error_;  // Fails records until the topic is found.
   absl::Status failure_;
 };

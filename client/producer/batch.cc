@@ -55,6 +55,11 @@ size_t Batch::BytesOf(const EncodedRecord& record) const {
   return VarintBytes(static_cast<int64_t>(body_bytes)) + body_bytes;
 }
 
+size_t Batch::SizeWithOnly(const EncodedRecord& record) {
+  const size_t body_bytes = 1 + 2 * VarintBytes(0) + record.contents.size();
+  return kHeaderBytes + VarintBytes(static_cast<int64_t>(body_bytes)) + body_bytes;
+}
+
 void Batch::Append(const EncodedRecord& record) {
   AppendVarint(bytes_, static_cast<int64_t>(BodyBytesOf(record)));
   bytes_ += '\0';  // No attributes are defined.

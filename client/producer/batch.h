@@ -41,6 +41,9 @@ class Batch {
 
   Batch() : bytes_(kHeaderBytes, '\0') {}
 
+  // The size of a batch that has only this record.
+  static size_t SizeWithOnly(const EncodedRecord& record);
+
   void Reserve(size_t bytes) { bytes_.reserve(bytes); }
   // The bytes that Append would add.
   size_t BytesOf(const EncodedRecord& record) const;

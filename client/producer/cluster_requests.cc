@@ -5,8 +5,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "client/requests/configs.h"
 #include "client/requests/topics.h"
 #include "common/status.h"
+#include "common/text/numbers.h"
 #include "proto/kafka/add_partitions_to_txn.h"
 #include "proto/kafka/end_txn.h"
 #include "proto/kafka/init_producer_id.h"
@@ -45,6 +47,18 @@ absl::StatusOr<ProducerStamp> InitProducerId(client::Client& client, const Setti
   return ProducerStamp{response.producer_id, response.producer_epoch};
 }
 
+absl::StatusOr<size_t> MaxMessageBytes(client::Client& client, const std::string& topic) {
+  ASSIGN_OR_RETURN(const std::vector<client::Config> configs,
+                   client::DescribeConfigs(client, {client::ResourceType::kTopic, topic}));
+  size_t bytes = 0;
+  for (const client::Config& config : configs) {
+    if (config.name == "max.message.bytes" && ParseNumber(config.value.value_or(""), bytes)) {
+      return bytes;
+    }
+  }
+  return client::IncompleteResponse();
+}
+
 // The error that caused the others.
 absl::Status CauseOf(const kafka::AddPartitionsToTxnResponse& response) {
   absl::Status consequence;
@@ -68,6 +82,7 @@ ClusterLookups::ClusterLookups(const Settings& settings, client::Network& networ
       network_(network),
       warn_(std::move(warn)),
       addresses_(settings.client.bootstrap),
+      reads_topic_limit_(!settings.is_idempotent),
       timeout_(kFirstLookupTimeout) {}
 
 client::Client& ClusterLookups::Connect() {
@@ -84,10 +99,12 @@ client::Client& ClusterLookups::Connect() {
   });
 }
 
-void ClusterLookups::OnAttempt(const absl::Status& status) {
+absl::Status ClusterLookups::OnAttempt(const absl::Status& status) {
+  if (client::IsAuthenticationError(status)) return OnAuthenticationError(status);
   if (client::CodeOf(status) != kafka::ErrorCode::kRequestTimedOut) {
     has_response_ = true;
-    return;
+    rejecting_.clear();
+    return status;
   }
   if (network_.Now() - attempt_began_ >= timeout_) {
     timeout_ = std::max(timeout_, std::min(2 * timeout_, settings_.client.request_timeout));
@@ -98,6 +115,19 @@ void ClusterLookups::OnAttempt(const absl::Status& status) {
         addresses_.front().ToString()));
   }
   SwitchBroker();
+  return status;
+}
+
+absl::Status ClusterLookups::OnAuthenticationError(const absl::Status& status) {
+  const client::Endpoint address = client_->settings().bootstrap.front();
+  rejecting_.insert(address);
+  const auto is_rejecting = [this](const auto& each) { return rejecting_.contains(each); };
+  if (!has_response_ || std::ranges::all_of(addresses_, is_rejecting)) return status;
+  const std::string message(status.message());
+  warn_(fmt::format("Skipping the address {}: {}", address.ToString(), message));
+  std::ranges::rotate(addresses_, std::ranges::find(addresses_, address));
+  SwitchBroker();
+  return client::KafkaError(kafka::ErrorCode::kNetworkException, message);
 }
 
 void ClusterLookups::SwitchBroker() {
@@ -107,21 +137,38 @@ void ClusterLookups::SwitchBroker() {
 
 absl::StatusOr<kafka::MetadataResponse> ClusterLookups::Metadata() {
   auto metadata = client::LookUpTopic(Connect(), settings_.topic, /*may_create=*/true);
-  OnAttempt(metadata.status());
-  if (!metadata.ok()) return metadata;
+  RETURN_IF_ERROR(OnAttempt(metadata.status()));
   // Forget the brokers that have left, and keep the order of the others.
   std::vector<client::Endpoint> current = settings_.client.bootstrap;
   AddAddresses(current, *metadata);
   std::erase_if(addresses_,
                 [&](const auto& each) { return std::ranges::count(current, each) == 0; });
   AddAddresses(addresses_, *metadata);
+  if (reads_topic_limit_) RETURN_IF_ERROR(OnAttempt(ReadTopicLimit()));
   return metadata;
+}
+
+absl::Status ClusterLookups::ReadTopicLimit() {
+  const absl::StatusOr<size_t> bytes = MaxMessageBytes(Connect(), settings_.topic);
+  if (bytes.ok()) topic_limit_bytes_ = *bytes;
+  if (bytes.ok() || kafka::IsRetriable(client::CodeOf(bytes.status())) ||
+      client::IsAuthenticationError(bytes.status())) {
+    return bytes.status();
+  }
+  reads_topic_limit_ = false;  // Most likely, the user lacks the right DescribeConfigs.
+  if (settings_.acks == 0) {
+    warn_(fmt::format(
+        "Cannot read max.message.bytes of topic {}. With acks=0, a larger batch is lost without an "
+        "error. Cause: {}",
+        settings_.topic, std::string(bytes.status().message())));
+  }
+  return absl::OkStatus();
 }
 
 absl::StatusOr<ProducerStamp> ClusterLookups::NewProducerId() {
   absl::StatusOr<ProducerStamp> producer = InitProducerId(Connect(), settings_);
   if (!producer.ok()) {
-    OnAttempt(producer.status());
+    producer = OnAttempt(producer.status());
     if (client_) SwitchBroker();  // This broker may be cut off from the controller.
   }
   return producer;
@@ -135,7 +182,10 @@ absl::StatusOr<ProducerStamp> TransactionCoordinator::Initialize() {
   retrying.retry_backoff = kFirstTransactionBackoff;
   retrying.retry_backoff_max = std::max(retrying.retry_backoff_max, kFirstTransactionBackoff);
   const auto silent = [](std::string_view) {};  // ClusterLookups warns about the same brokers.
-  ASSIGN_OR_RETURN(const auto cluster, client::Client(retrying, network_, silent).Cluster());
+  client::Client first(retrying, network_, silent);
+  ASSIGN_OR_RETURN(const auto cluster, first.Cluster());
+  // Another bootstrap address may have the wrong protocol, which would end the producer.
+  retrying.bootstrap = {first.settings().bootstrap.front()};
   AddAddresses(retrying.bootstrap, cluster);
   client_.emplace(std::move(retrying), network_, silent);
   ASSIGN_OR_RETURN(producer_, InitProducerId(*client_, settings_));

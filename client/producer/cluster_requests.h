@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -17,14 +18,18 @@
 
 namespace garam::producer {
 
-// Each call makes one attempt. After a failed attempt, the next goes to another broker.
+// Each call makes one attempt. After a failed attempt, the next goes to another broker. Once a
+// broker has responded, an authentication error is retriable until every address has returned one.
 class ClusterLookups {
  public:
-  // `warn` is called about the bootstrap brokers, until one of them has responded.
+  // `warn` is called about unreachable brokers only until one has responded.
   ClusterLookups(const Settings& settings, client::Network& network, client::Client::Warn warn);
 
   // The brokers and the topic, which a broker creates if it is missing and that is allowed.
   absl::StatusOr<kafka::MetadataResponse> Metadata();
+  // The topic's max.message.bytes, if Metadata has read it. It does so only without idempotence,
+  // where a batch that is too large cannot always be split and sent again.
+  std::optional<size_t> topic_limit_bytes() const { return topic_limit_bytes_; }
   // For a producer without transactions.
   absl::StatusOr<ProducerStamp> NewProducerId();
   // Leaves a broker whose metadata may be stale.
@@ -32,12 +37,19 @@ class ClusterLookups {
 
  private:
   client::Client& Connect();
-  void OnAttempt(const absl::Status& status);
+  // Returns the status for the caller.
+  absl::Status OnAttempt(const absl::Status& status);
+  absl::Status OnAuthenticationError(const absl::Status& status);
+  // Fails only if another attempt may succeed.
+  absl::Status ReadTopicLimit();
 
   const Settings& settings_;
   client::Network& network_;
   const client::Client::Warn warn_;
   std::vector<client::Endpoint> addresses_;
+  std::set<client::Endpoint> rejecting_;  // With an authentication error since the last response.
+  bool reads_topic_limit_;
+  std::optional<size_t> topic_limit_bytes_;
   Millis timeout_;
   std::optional<client::Client> client_;
   MonoTime attempt_began_{};

@@ -5,6 +5,7 @@
 
 #include "client/core/errors.h"
 #include "client/core/login.h"
+#include "client/core/secure_connection.h"
 #include "common/status.h"
 #include "proto/kafka/api_versions.h"
 #include "proto/kafka/frame.h"
@@ -14,8 +15,6 @@ namespace {
 
 // Later versions belong to transaction.version 2, and identify topics only by id.
 constexpr int16_t kProduceVersionMax = 11;
-// Brokers reject more frequent logins on one connection.
-constexpr std::chrono::seconds kLoginIntervalMin{1};
 
 absl::Status InvalidResponse() {
   return client::KafkaError(kafka::ErrorCode::kNetworkException,
@@ -27,11 +26,11 @@ absl::Status InvalidResponse() {
 absl::Status LeaderConnection::Prepare(const client::Endpoint& broker) {
   const client::ClientSettings& client = settings_.client;
   const MonoTime now = MonoTime::clock::now();
-  if (now < last_login_ + kLoginIntervalMin) Close();
+  if (now < last_login_ + client::kReauthenticationIntervalMin) Close();
   if (is_open()) return LogIn(broker, std::max(now, silent_since_) + client.request_timeout);
   const MonoTime deadline = now + client.connection_timeout;
-  ASSIGN_OR_RETURN(connection_, client::TcpConnection::Open(broker, deadline, &cancel_));
-  if (settings_.send_buffer_bytes > 0) connection_->SetSendBufferBytes(settings_.send_buffer_bytes);
+  ASSIGN_OR_RETURN(connection_, client::TcpConnection::Open(broker, deadline, &cancel_,
+                                                            settings_.socket_buffers));
   if (client.security.tls_context != nullptr) {
     RETURN_IF_ERROR(connection_->StartTls(client.security.tls_context, deadline));
   }

@@ -55,6 +55,9 @@ std::optional<size_t> PartitionQueue::NextIndex() const {
   size_t index = 0;
   for (const QueuedBatch& batch : batches_) {
     if (batch.state == State::kWaiting) return index;
+    const bool may_be_split = batch.state == State::kInFlight && batch.records.count() > 1 &&
+                              batch.records.size_bytes() > acknowledged_bytes_max_;
+    if (may_be_split && !settings_.is_idempotent) break;
     if (++index == settings_.in_flight_max) break;
   }
   return std::nullopt;
@@ -112,7 +115,10 @@ void PartitionQueue::OnResult(QueuedBatch& batch, const absl::Status& status, in
   --in_flight_;
   const bool is_duplicate = client::CodeOf(status) == ErrorCode::kDuplicateSequenceNumber;
   batch.status = is_duplicate ? absl::OkStatus() : status;
+  // The error of a later batch may only be a consequence.
+  if (&batch == &batches_.front()) last_error_ = batch.status;
   if (batch.status.ok()) {
+    acknowledged_bytes_max_ = std::max(acknowledged_bytes_max_, batch.records.size_bytes());
     batch.state = State::kFinished;
     batch.base_offset = is_duplicate ? -1 : base_offset;
     if (&batch == &batches_.front()) is_pipelining_ = true;
@@ -127,7 +133,8 @@ void PartitionQueue::OnResult(QueuedBatch& batch, const absl::Status& status, in
 bool PartitionQueue::OnError(QueuedBatch& batch, MonoTime now) {
   const ErrorCode code = client::CodeOf(batch.status);
   if (IsTooLarge(code) && batch.records.count() > 1) {
-    batch_bytes_max_ = std::min(batch_bytes_max_, batch.records.size_bytes() / 2);
+    LimitBatchBytes(batch.records.size_bytes() / 2);
+    acknowledged_bytes_max_ = 0;
     return true;
   }
   if (code == ErrorCode::kOutOfOrderSequenceNumber || code == ErrorCode::kUnknownProducerId) {

@@ -12,11 +12,15 @@
 //   has failed, or the broker has lost the producer's state. The sequence then starts again in a
 //   new epoch (KIP-360). In a transaction, the batch fails instead.
 //
+// Without idempotence, a broker accepts the batches behind one that it rejects as too large. So
+// nothing is sent behind a batch that is larger than all acknowledged ones.
+//
 // Threads:   one at a time. Pure.
 // Ownership: the queue moves finished batches to `finished`, in order. That list and the settings
 //            must outlive it. It neither changes nor moves a batch that is in flight.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <list>
@@ -54,6 +58,8 @@ class PartitionQueue {
   size_t size() const { return batches_.size(); }
   // Returns whether the record began a batch.
   bool Append(const EncodedRecord& record, MonoTime now);
+  // Also applies to the batches that have not been sent.
+  void LimitBatchBytes(size_t bytes) { batch_bytes_max_ = std::min(batch_bytes_max_, bytes); }
 
   // Both are -1 while they are unknown.
   int32_t leader() const { return leader_; }
@@ -75,6 +81,10 @@ class PartitionQueue {
   // Ends the attempt of a batch. Results must arrive in the order of Take.
   void OnResult(QueuedBatch& batch, const absl::Status& status, int64_t base_offset, MonoTime now);
 
+  // Why the last attempt has failed. OK after an acknowledgement.
+  const absl::Status& last_error() const { return last_error_; }
+  void set_last_error(const absl::Status& status) { last_error_ = status; }
+
   // Fails the batches that were created by `created_max` and are not in flight.
   void FailWaiting(const absl::Status& status, MonoTime created_max = MonoTime::max());
 
@@ -94,8 +104,10 @@ class PartitionQueue {
   const Settings& settings_;
   const int32_t partition_;
   std::list<QueuedBatch>& finished_;
-  std::list<QueuedBatch> batches_;  // The oldest is not finished.
-  size_t batch_bytes_max_;          // Lowered when the broker rejects a batch as too large.
+  std::list<QueuedBatch> batches_;     // The oldest is not finished.
+  size_t batch_bytes_max_;             // Lowered when the broker rejects a batch as too large.
+  size_t acknowledged_bytes_max_ = 0;  // The largest batch since such a rejection.
+  absl::Status last_error_;
   int32_t leader_ = -1;
   int32_t leader_epoch_ = -1;
   size_t in_flight_ = 0;

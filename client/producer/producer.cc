@@ -38,6 +38,15 @@ std::optional<size_t> SizeOf(int64_t bytes) {
   return bytes < 0 ? std::nullopt : std::optional(static_cast<size_t>(bytes));
 }
 
+bool HasAcknowledgement(const kafka::ProduceResponse& response) {
+  for (const auto& topic : response.responses) {
+    for (const auto& partition : topic.partition_responses) {
+      if (partition.error_code == kafka::ErrorCode::kNone) return true;
+    }
+  }
+  return false;
+}
+
 std::string UnreachableWarning(int32_t broker, const client::Endpoint& address) {
   if (!client::TcpConnection::CanResolve(address.host)) {
     return fmt::format(
@@ -96,11 +105,12 @@ class ThreadedProducer final : public Producer {
   void Wake(int32_t broker) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void WakeLeaders() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void WakeAll() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void WakeReporter() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
-  // Reports the finished records, if any. It releases the lock meanwhile.
-  void Report() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  void ReportBatch(const QueuedBatch& batch, MonoTime now, bool has_more)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(events_mutex_);
+  // The thread for the callbacks, which may block on a full pipe while the others keep sending. It
+  // takes all finished records at once.
+  void Report();
+  void ReportBatch(const QueuedBatch& batch, MonoTime now, bool has_more);
   // The same warning is shown at most once in 30 s.
   void Warn(std::string_view line) ABSL_LOCKS_EXCLUDED(mutex_);
   RejectionWatch::Options WatchOptions();
@@ -111,25 +121,26 @@ class ThreadedProducer final : public Producer {
   const std::unique_ptr<client::Event> closed_;
   client::SystemNetwork network_;
 
-  Mutex events_mutex_ ABSL_ACQUIRED_BEFORE(mutex_);
-  std::map<std::string, MonoTime, std::less<>> warned_ ABSL_GUARDED_BY(events_mutex_);
-
   Mutex coordinator_mutex_;
   TransactionCoordinator coordinator_ ABSL_GUARDED_BY(coordinator_mutex_);
 
   Mutex mutex_;
-  std::condition_variable released_;  // Records have been reported.
-  std::condition_variable control_;   // A request about the cluster may be due.
+  std::condition_variable released_;    // Records have been reported.
+  std::condition_variable control_;     // A request about the cluster may be due.
+  std::condition_variable reportable_;  // There are finished records or warnings.
   Accumulator accumulator_ ABSL_GUARDED_BY(mutex_);
   std::map<int32_t, Leader> leaders_ ABSL_GUARDED_BY(mutex_);
   // The calls that wait for released_. Meanwhile batches do not linger.
   size_t blocked_sends_ ABSL_GUARDED_BY(mutex_) = 0;
   size_t flushes_ ABSL_GUARDED_BY(mutex_) = 0;
+  std::vector<std::string> warnings_ ABSL_GUARDED_BY(mutex_);  // Not reported yet, and distinct.
+  std::map<std::string, MonoTime, std::less<>> warned_ ABSL_GUARDED_BY(mutex_);
   bool is_closing_ ABSL_GUARDED_BY(mutex_) = false;
 
   RejectionWatch rejections_;
   std::thread control_thread_;
   std::thread expiry_thread_;
+  std::thread report_thread_;
 };
 
 ThreadedProducer::ThreadedProducer(Settings settings, Events events,
@@ -143,7 +154,8 @@ ThreadedProducer::ThreadedProducer(Settings settings, Events events,
       accumulator_(settings_, std::random_device()()),
       rejections_(WatchOptions()),
       control_thread_([this] { Control(); }),
-      expiry_thread_([this] { ExpireRecords(); }) {}
+      expiry_thread_([this] { ExpireRecords(); }),
+      report_thread_([this] { Report(); }) {}
 
 ThreadedProducer::~ThreadedProducer() {
   std::vector<std::thread> threads;
@@ -157,9 +169,11 @@ ThreadedProducer::~ThreadedProducer() {
   }
   closed_->Set();
   control_.notify_one();
+  reportable_.notify_one();
   for (std::thread& thread : threads) thread.join();
   control_thread_.join();
   expiry_thread_.join();
+  report_thread_.join();
 }
 
 RejectionWatch::Options ThreadedProducer::WatchOptions() {
@@ -193,7 +207,7 @@ void ThreadedProducer::Send(const client::Record& record) {
     Wake(*leader);
     if (settings_.is_transactional()) control_.notify_one();
   }
-  Report();
+  WakeReporter();
 }
 
 size_t ThreadedProducer::Flush(Millis timeout) {
@@ -207,7 +221,7 @@ size_t ThreadedProducer::Flush(Millis timeout) {
     if (has_timeout) break;
     deadline = Now() + kFlushStep;
     if (may_give_up_ && rejections_.is_persistent()) accumulator_.ExpireAll();
-    Report();
+    WakeReporter();
   }
   --flushes_;
   return accumulator_.pending() + blocked_sends_;
@@ -248,7 +262,7 @@ void ThreadedProducer::Serve(int32_t broker, const client::Event& wake) {
     if (is_closing_) return;
     accumulator_.OnDisconnected(broker, status, Now());
     WakeAll();
-    Report();
+    WakeReporter();
     lock.Unlock();
     if (!step->address || client::IsAuthenticationError(status)) continue;
     Warn(was_open ? fmt::format("Connection to node {} ({}) failed: {}", broker,
@@ -281,14 +295,16 @@ absl::Status ThreadedProducer::Run(int32_t broker, const Step& step, LeaderConne
     RETURN_IF_ERROR(connection.Send(step.request));
     if (settings_.acks != 0) return absl::OkStatus();
   }
-  const MutexLock lock(mutex_);
+  if (!response || HasAcknowledgement(*response)) rejections_.OnAcknowledged();
+  MutexLock lock(mutex_);
   leaders_.at(broker).is_waiting = false;
   const MonoTime now = Now();
   if (response ? accumulator_.OnResponse(broker, *response, now)
                : accumulator_.OnWritten(broker, now)) {
     WakeAll();
   }
-  Report();
+  lock.Unlock();  // Or the reporter would wake only to wait for the lock.
+  reportable_.notify_one();
   return absl::OkStatus();
 }
 
@@ -317,7 +333,7 @@ void ThreadedProducer::Control() {
       LookUpProducerId(lookups);
     }
     WakeLeaders();
-    Report();
+    WakeReporter();
   }
 }
 
@@ -336,6 +352,7 @@ void ThreadedProducer::LookUpMetadata(ClusterLookups& lookups) {
                      std::string(metadata.status().message())));
   }
   mutex_.Lock();
+  if (const auto bytes = lookups.topic_limit_bytes()) accumulator_.SetTopicLimit(*bytes);
   accumulator_.OnMetadata(metadata, Now());
 }
 
@@ -363,7 +380,7 @@ void ThreadedProducer::ExpireRecords() {
   while (!closed_->Wait(Now() + interval)) {
     const MutexLock lock(mutex_);
     accumulator_.Expire(Now());
-    Report();
+    WakeReporter();
   }
 }
 
@@ -389,20 +406,31 @@ void ThreadedProducer::WakeAll() {
   control_.notify_one();
 }
 
+void ThreadedProducer::WakeReporter() {
+  if (accumulator_.has_finished()) reportable_.notify_one();
+}
+
 void ThreadedProducer::Report() {
-  if (!accumulator_.has_finished()) return;
-  mutex_.Unlock();
-  // Batches are taken and reported under this lock, which keeps them in order.
-  const MutexLock events(events_mutex_);
-  mutex_.Lock();
-  if (is_closing_) return;
-  const std::list<QueuedBatch> finished = accumulator_.TakeFinished();
-  mutex_.Unlock();
-  const MonoTime now = Now();
-  for (const QueuedBatch& batch : finished) ReportBatch(batch, now, &batch != &finished.back());
-  mutex_.Lock();
-  accumulator_.Release(finished);
-  released_.notify_all();
+  MutexLock lock(mutex_);
+  while (!is_closing_ || !warnings_.empty()) {
+    if (warnings_.empty() && !accumulator_.has_finished()) {
+      reportable_.wait(lock.native());
+      continue;
+    }
+    const std::vector<std::string> warnings = std::exchange(warnings_, {});
+    std::list<QueuedBatch> finished;
+    if (!is_closing_) finished = accumulator_.TakeFinished();
+    lock.Unlock();
+    for (const std::string& line : warnings) events_.warn(line);
+    const MonoTime now = Now();
+    for (const QueuedBatch& batch : finished) ReportBatch(batch, now, &batch != &finished.back());
+    lock.Lock();
+    accumulator_.Release(finished);
+    lock.Unlock();
+    released_.notify_all();
+    finished.clear();
+    lock.Lock();
+  }
 }
 
 void ThreadedProducer::ReportBatch(const QueuedBatch& batch, MonoTime now, bool has_more) {
@@ -410,7 +438,6 @@ void ThreadedProducer::ReportBatch(const QueuedBatch& batch, MonoTime now, bool 
   delivery.partition = batch.partition;
   delivery.reported = now;
   const kafka::ErrorCode code = client::CodeOf(batch.status);
-  if (batch.status.ok()) rejections_.OnAcknowledged();
   if (code == kafka::ErrorCode::kRequestTimedOut || code == kafka::ErrorCode::kNotEnoughReplicas) {
     delivery.status = rejections_.ErrorOf(batch.partition);
   }
@@ -427,12 +454,14 @@ void ThreadedProducer::ReportBatch(const QueuedBatch& batch, MonoTime now, bool 
 }
 
 void ThreadedProducer::Warn(std::string_view line) {
-  const MutexLock events(events_mutex_);
-  if (const MutexLock lock(mutex_); is_closing_) return;
+  const MutexLock lock(mutex_);
+  if (is_closing_ || std::ranges::count(warnings_, line) > 0) return;
   const MonoTime now = Now();
   std::erase_if(warned_,
                 [&](const auto& each) { return now - each.second >= kRepeatWarningAfter; });
-  if (warned_.emplace(line, now).second) events_.warn(line);
+  if (!warned_.emplace(line, now).second) return;
+  warnings_.emplace_back(line);
+  reportable_.notify_one();
 }
 
 }  // namespace
@@ -445,8 +474,8 @@ absl::StatusOr<std::unique_ptr<Producer>> Producer::Make(const client::Propertie
     return absl::InvalidArgumentError(fmt::format("Failed to construct kafka producer\n{}",
                                                   std::string(settings.status().message())));
   }
-  RETURN_IF_ERROR(client::CheckAuthentication(properties, network));
-  if (const auto warning = UnusedKeysWarning(properties)) events.warn(*warning);
+  RETURN_IF_ERROR(client::CheckAuthentication(settings->client, network));
+  for (const std::string& warning : settings->warnings) events.warn(warning);
   ASSIGN_OR_RETURN(std::unique_ptr<client::Event> closed, client::Event::Make());
   const bool may_give_up =
       !properties.contains("retries") && !properties.contains("delivery.timeout.ms");

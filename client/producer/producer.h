@@ -1,7 +1,8 @@
 // A producer for one topic that behaves like Kafka's. accumulator.h makes its decisions.
 //
-// Threads: any. The callbacks run one at a time, inside its methods or on its own threads, and must
-//          not call it. It has a thread for each leader, so a slow broker delays no other.
+// Threads: any. It has a thread for each leader, so a slow broker delays no other. The callbacks
+//          run in Make or on one more thread, and must not call it. While they block, it keeps
+//          sending until unreported records fill buffer.memory.
 #pragma once
 
 #include <chrono>

@@ -3,10 +3,11 @@
 #include <fmt/format.h>
 
 #include <cmath>
+#include <cstdlib>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/ascii.h"
-#include "absl/strings/numbers.h"
 #include "client/core/record_clients.h"
 #include "common/records/codec_names.h"
 #include "common/status.h"
@@ -46,7 +47,7 @@ constexpr int64_t kInFlightMax = 100;
 constexpr int64_t kRequestBytesMax = 1'000'000'000;
 constexpr std::string_view kPartitionerPackage = "org.apache.kafka.clients.producer.";
 
-// Reads values, and keeps the first error.
+// Reads values, and keeps the first error and all warnings.
 class PropertyReader {
  public:
   // Values below `accepted` are errors. The others are moved into [min, max].
@@ -56,7 +57,8 @@ class PropertyReader {
     int64_t accepted = 0;
   };
 
-  explicit PropertyReader(const client::Properties& properties) : properties_(properties) {}
+  PropertyReader(const client::Properties& properties, std::vector<std::string>& warnings)
+      : properties_(properties), warnings_(warnings) {}
 
   const absl::Status& status() const { return status_; }
   bool Has(std::string_view key) const { return properties_.contains(key); }
@@ -68,18 +70,30 @@ class PropertyReader {
         fmt::format("Invalid value {} for configuration {}: {}", Text(key), key, reason)));
   }
 
+  // The number with which the value begins. Released commands ignored the text after it.
+  std::optional<double> LeadingNumber(std::string_view key) {
+    const std::string text = Text(key);
+    char* end = nullptr;
+    const double number = std::strtod(text.c_str(), &end);
+    if (end == text.c_str() || !std::isfinite(number)) return std::nullopt;
+    if (*end != '\0') {
+      warnings_.push_back(
+          fmt::format("The value '{}' of configuration {} has text after the number. Using {}.",
+                      text, key, std::string_view(text.c_str(), end)));
+    }
+    return number;
+  }
+
   // These leave `value` as it is if the key is not set. A fraction is rounded up.
   template <class Integer>
   void Read(std::string_view key, Range range, Integer& value) {
     if (!Has(key)) return;
-    double number = 0;
-    if (!absl::SimpleAtod(Text(key), &number) || !std::isfinite(number)) {
-      return Reject(key, "Not a number");
-    }
-    if (number < static_cast<double>(range.accepted)) {
+    const std::optional<double> number = LeadingNumber(key);
+    if (!number) return Reject(key, "Not a number");
+    if (*number < static_cast<double>(range.accepted)) {
       return Reject(key, fmt::format("Value must be at least {}", range.accepted));
     }
-    value = static_cast<Integer>(std::clamp(std::ceil(number), static_cast<double>(range.min),
+    value = static_cast<Integer>(std::clamp(std::ceil(*number), static_cast<double>(range.min),
                                             static_cast<double>(range.max)));
   }
   void Read(std::string_view key, Range range, Duration& value) {
@@ -90,18 +104,21 @@ class PropertyReader {
 
  private:
   const client::Properties& properties_;
+  std::vector<std::string>& warnings_;
   absl::Status status_;
 };
 
 void ReadLimits(PropertyReader& reader, Settings& settings) {
   reader.Read("batch.size", {}, settings.batch_bytes);
-  reader.Read("buffer.memory", {.min = 1024, .max = int64_t{1} << 50}, settings.buffer_bytes);
+  reader.Read("buffer.memory", {.min = 1024, .max = int64_t{1} << 50, .accepted = INT64_MIN},
+              settings.buffer_bytes);
   reader.Read("max.request.size", {.min = 1000, .max = kRequestBytesMax},
               settings.request_bytes_max);
   reader.Read("max.in.flight.requests.per.connection", {1, kInFlightMax, 1},
               settings.in_flight_max);
   reader.Read("retries", {}, settings.retries);
-  reader.Read("send.buffer.bytes", {.accepted = -1}, settings.send_buffer_bytes);
+  reader.Read("send.buffer.bytes", {.accepted = -1}, settings.socket_buffers.send);
+  reader.Read("receive.buffer.bytes", {.accepted = -1}, settings.socket_buffers.receive);
   settings.batch_bytes = std::min(settings.batch_bytes, settings.request_bytes_max);
 }
 
@@ -120,26 +137,31 @@ void ReadTimes(PropertyReader& reader, Settings& settings) {
   client.connection_timeout = std::max(client.connection_timeout, Millis(1000));
   reader.Read("linger.ms", {}, settings.linger);
   reader.Read("max.block.ms", {}, settings.topic_timeout);
-  reader.Read("metadata.max.age.ms", {.min = 100}, settings.metadata_age_max);
+  Duration& age = settings.metadata_age_max;
+  reader.Read("metadata.max.age.ms", {.min = -1, .accepted = -1}, age);
+  age = age < Duration() ? kForever : std::max<Duration>(age, Millis(100));
   reader.Read("transaction.timeout.ms", {.min = 1000, .accepted = 1}, settings.transaction_timeout);
   reader.Read("connections.max.idle.ms", {.accepted = INT64_MIN}, settings.idle_max);
   if (settings.idle_max == Duration()) settings.idle_max = kForever;
   Duration& delivery = settings.delivery_timeout;
-  delivery = std::max<Duration>(delivery, settings.linger + client.request_timeout);
+  delivery = std::max<Duration>(
+      {delivery, settings.linger + client.request_timeout, 2 * client.request_timeout});
   reader.Read("delivery.timeout.ms", {}, delivery);
   if (delivery == Duration()) delivery = kForever;
   if (settings.is_transactional()) delivery = std::min(delivery, settings.transaction_timeout);
   if (settings.linger >= delivery) settings.linger = delivery / 2;
-  // A batch does not expire while it is in flight.
-  client.request_timeout = std::min(client.request_timeout, std::chrono::ceil<Millis>(delivery));
+  // A batch does not expire while it is in flight. If its leader is paused, it needs time for an
+  // attempt at the next one.
+  const Duration attempt = settings.retries > 0 ? delivery / 2 : delivery;
+  client.request_timeout = std::min(client.request_timeout, std::chrono::ceil<Millis>(attempt));
 }
 
 // Kafka's producer is idempotent by default, unless another setting rules that out.
 void ReadGuarantees(PropertyReader& reader, Settings& settings) {
-  const std::string acks = reader.LowerCase("acks");
-  if (acks == "0" || acks == "1") {
-    settings.acks = acks == "1" ? 1 : 0;
-  } else if (reader.Has("acks") && acks != "all" && acks != "-1") {
+  const std::optional<double> acks = reader.LeadingNumber("acks");
+  if (acks == 0.0 || acks == 1.0) {
+    settings.acks = acks == 1.0 ? 1 : 0;
+  } else if (reader.Has("acks") && acks != -1.0 && reader.LowerCase("acks") != "all") {
     reader.Reject("acks", "String must be one of: all, -1, 0, 1");
   }
   const std::string wanted = reader.LowerCase("enable.idempotence");
@@ -148,9 +170,14 @@ void ReadGuarantees(PropertyReader& reader, Settings& settings) {
   if (reader.Has("enable.idempotence") && !is_on && !is_off) {
     reader.Reject("enable.idempotence", "Expected value to be either true or false");
   }
-  settings.is_idempotent = !is_off && settings.acks == -1 && settings.retries > 0 &&
-                           settings.in_flight_max <= kIdempotentInFlightMax;
+  const bool is_intended = !is_off && settings.acks == -1 && settings.retries > 0;
+  settings.is_idempotent = is_intended && settings.in_flight_max <= kIdempotentInFlightMax;
   if (settings.is_idempotent) return;
+  if (is_intended) {
+    settings.warnings.emplace_back(
+        "Idempotence is off, because max.in.flight.requests.per.connection is above 5. A retry may "
+        "duplicate or reorder records. Set enable.idempotence=false to accept this.");
+  }
   constexpr std::string_view kNeeds =
       "acks=all, retries above 0 and max.in.flight.requests.per.connection of at most 5";
   if (is_on) reader.Reject("enable.idempotence", fmt::format("It needs {}", kNeeds));
@@ -202,8 +229,9 @@ void ReadPartitioning(PropertyReader& reader, Settings& settings) {
 
 absl::StatusOr<Settings> ReadSettings(const client::Properties& properties, std::string topic,
                                       client::Network& network) {
-  PropertyReader reader(properties);
-  Settings settings{.topic = std::move(topic), .transactional_id = reader.Text("transactional.id")};
+  Settings settings{.topic = std::move(topic)};
+  PropertyReader reader(properties, settings.warnings);
+  settings.transactional_id = reader.Text("transactional.id");
   ASSIGN_OR_RETURN(settings.client, client::SettingsOf(properties, network));
   ReadLimits(reader, settings);
   ReadBackoffs(reader, settings);
@@ -212,11 +240,10 @@ absl::StatusOr<Settings> ReadSettings(const client::Properties& properties, std:
   ReadCompression(reader, settings);
   ReadPartitioning(reader, settings);
   RETURN_IF_ERROR(reader.status());
+  if (auto unused = client::UnusedKeysWarning(properties, kProducerKeys)) {
+    settings.warnings.push_back(*std::move(unused));
+  }
   return settings;
-}
-
-std::optional<std::string> UnusedKeysWarning(const client::Properties& properties) {
-  return client::UnusedKeysWarning(properties, kProducerKeys);
 }
 
 }  // namespace garam::producer

@@ -7,11 +7,12 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
-#include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "client/core/settings.h"
+#include "client/core/tcp_connection.h"
 #include "common/clock.h"
 #include "common/records/compression.h"
 
@@ -46,7 +47,7 @@ struct Settings {
   size_t buffer_bytes = 32 << 20;
   size_t in_flight_max = 5;  // Requests on one connection.
   int64_t retries = INT32_MAX;
-  int send_buffer_bytes = 0;  // 0 keeps the system's size.
+  client::SocketBufferBytes socket_buffers{};
   Duration linger = Millis(5);
   Duration delivery_timeout = std::chrono::minutes(2);
   Duration transaction_timeout = std::chrono::minutes(1);
@@ -55,6 +56,7 @@ struct Settings {
   Duration idle_max = std::chrono::minutes(9);
   Backoff retry{Millis(100), Millis(1000)};
   Backoff reconnect{Millis(50), Millis(1000)};
+  std::vector<std::string> warnings{};  // About the properties, for the user.
 
   bool is_transactional() const { return !transactional_id.empty(); }
 };
@@ -63,8 +65,5 @@ struct Settings {
 // producer accepts, but that cannot work here, becomes the nearest one that does.
 absl::StatusOr<Settings> ReadSettings(const client::Properties& properties, std::string topic,
                                       client::Network& network);
-
-// The warning about the keys that Kafka's producer does not have, if there are any.
-std::optional<std::string> UnusedKeysWarning(const client::Properties& properties);
 
 }  // namespace garam::producer

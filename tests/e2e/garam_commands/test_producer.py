@@ -13,7 +13,7 @@ WAIT = 60 * PATIENCE
 
 
 def start_producer(brokers, topic, config, *arguments, **pipes):
-    """The command prints a line for each acknowledged record, and stalls while the test does not read them."""
+    """The command prints a line for each acknowledged record, and stalls once unread ones fill buffer.memory."""
     return subprocess.Popen([garam_tools.program(), "produce", topic, "--json", "--brokers", brokers,
                              "--command-config", config, *arguments], stdout=subprocess.PIPE, text=True, **pipes)
 
@@ -28,7 +28,7 @@ def test_killed_leaders_cause_no_loss_duplicate_or_reordering(three, tmp_path):
     total = 4 * per_round
     three.create_topic("numbers", partitions)
     (tmp_path / "input").write_text("".join(f"{number % 100}:{number}\n" for number in range(total)))
-    (tmp_path / "config").write_text("batch.size=300\n")
+    (tmp_path / "config").write_text("batch.size=300\nbuffer.memory=100000\n")
     acknowledged = []
     with start_producer(f"{three[1].host}:{three[1].port}", "numbers", tmp_path / "config",
                         "--file", tmp_path / "input", "--key-separator", ":") as producer:
@@ -71,6 +71,27 @@ def test_a_record_fails_after_the_delivery_timeout_and_later_ones_succeed(make_c
         cluster[1].signal(signal.SIGCONT)
         assert "ERROR" not in producer.communicate("last\n", timeout=WAIT)[1]
     assert values() in ([b"first", b"last"], [b"first", b"unknown", b"last"])
+
+
+def test_a_slow_reader_of_the_reports_does_not_stop_the_sending(healthy, tmp_path):
+    """The reports exceed the capacity of the pipe many times."""
+    count = 20_000
+    healthy.create_topic("unread", 1)
+    (tmp_path / "input").write_text(f"{'x' * 50}\n" * count)
+    (tmp_path / "config").write_text("")
+    with start_producer(healthy.bootstrap(), "unread", tmp_path / "config", "--file", tmp_path / "input") as producer:
+        eventually(lambda: len(stored(healthy, "unread", 0)) == count)
+        assert len(producer.communicate(timeout=WAIT)[0].splitlines()) == count
+    assert producer.returncode == 0
+
+
+def test_batches_fit_the_topics_limit_without_acks(healthy):
+    count = 5000
+    healthy.create_topic("narrow", 1, configs={"max.message.bytes": "1000"})
+    sent = garam_tools.call("kafka-producer-perf-test", healthy.bootstrap(), "--topic", "narrow", "--num-records",
+                            count, "--throughput", -1, "--payload-monotonic", "--command-property", "acks=0")
+    assert (sent.code, sent.err) == (0, "")
+    eventually(lambda: [int(record.value) for record in stored(healthy, "narrow", 0)] == list(range(count)))
 
 
 @pytest.mark.parametrize("session_ms", [800, 1500], ids=["on a new connection", "on the same connection"])

@@ -12,6 +12,7 @@ namespace {
 
 using kafka::ErrorCode;
 using testing::ElementsAre;
+using testing::EndsWith;
 using testing::IsEmpty;
 
 // A batch holds two of the fixture's records. Brokers 1 to 3 exist, and the producer ID is 7.
@@ -101,6 +102,21 @@ class AccumulatorTest : public testing::Test {
     }
     accumulator_->Release(finished);
     return codes;
+  }
+
+  // The message of each finished batch.
+  std::vector<std::string> Messages() {
+    std::vector<std::string> messages;
+    const std::list<QueuedBatch> finished = accumulator_->TakeFinished();
+    for (const QueuedBatch& batch : finished) messages.emplace_back(batch.status.message());
+    accumulator_->Release(finished);
+    return messages;
+  }
+
+  std::vector<std::string> MessagesAtExpiry() {
+    now_ += settings_.delivery_timeout;
+    accumulator_->Expire(now_);
+    return Messages();
   }
 
   Settings settings_{.batch_bytes = 300};
@@ -201,6 +217,40 @@ TEST_F(AccumulatorTest, ABatchThatIsTooLargeIsSplitAndASingleRecordFails) {
   EXPECT_THAT(Finished(), ElementsAre(ErrorCode::kNone, ErrorCode::kMessageTooLarge));
 }
 
+TEST_F(AccumulatorTest, WithoutAcksNothingAboveTheTopicsLimitIsSent) {
+  settings_.acks = 0;
+  settings_.is_idempotent = false;
+  settings_.batch_bytes = 16'384;
+  Start({});
+  Append(0, 3);
+  Append(0, 1, 330);
+  Append(0, 1, 331);
+  accumulator_->SetTopicLimit(400);
+  SetLeaders({1}, 1);
+  EXPECT_THAT(Messages(),
+              ElementsAre(EndsWith("401 bytes, but the topic's max.message.bytes is 400.")));
+  for (const size_t count : {2U, 1U, 1U}) {
+    const Accumulator::Request taken = accumulator_->TakeRequest(1, now_);
+    EXPECT_EQ(taken[0]->records.count(), count);
+    EXPECT_LE(taken[0]->records.size_bytes(), 400U);
+    accumulator_->OnWritten(1, now_);
+  }
+  EXPECT_EQ(Finished(), std::vector(4, ErrorCode::kNone));
+}
+
+TEST_F(AccumulatorTest, WithoutIdempotenceNothingOvertakesABatchThatMayBeSplit) {
+  settings_.is_idempotent = false;
+  Start({1});
+  Append(0, 1);
+  now_ += settings_.linger;
+  Send(1);
+  Respond(1);
+  Append(0, 7);
+  EXPECT_THAT(Send(1), ElementsAre("0:-1/-1+2"));
+  Respond(1);
+  EXPECT_THAT(Send(1), ElementsAre("0:-1/-1+2", "0:-1/-1+2"));
+}
+
 TEST_F(AccumulatorTest, WithoutRetriesOnlyALostRequestFails) {
   settings_.is_idempotent = false;
   settings_.retries = 0;
@@ -239,6 +289,19 @@ TEST_F(AccumulatorTest, ATopicThatIsCreatedAgainHasNewEpochs) {
   Append(1, 1);
   EXPECT_THAT(Send(2), ElementsAre("0:0/0+2"));
   EXPECT_THAT(Finished(), ElementsAre(ErrorCode::kUnknownTopicOrPartition));
+}
+
+TEST_F(AccumulatorTest, TheRecordsOfVanishedPartitionsFail) {
+  Start({1, 1, 2});
+  Append(1, 1);
+  Append(2, 3);
+  Send(2);
+  topic_id_ = Uuid::FromRaw("0123456789abcdef");
+  SetLeaders({1}, 0);
+  const auto has_cause = EndsWith("because it was created again with fewer partitions.");
+  EXPECT_THAT(Messages(), ElementsAre(has_cause));
+  Respond(2, ErrorCode::kUnknownTopicOrPartition);
+  EXPECT_THAT(Messages(), ElementsAre(has_cause, has_cause));
 }
 
 TEST_F(AccumulatorTest, MetadataIsRequestedWithABackoffWhileALeaderIsMissing) {
@@ -288,6 +351,24 @@ TEST_F(AccumulatorTest, RecordsExpireInOrderButNotInFlight) {
   EXPECT_THAT(Finished(),
               ElementsAre(ErrorCode::kNone, ErrorCode::kNone, ErrorCode::kRequestTimedOut));
   EXPECT_EQ(accumulator_->pending(), 1U);
+}
+
+TEST_F(AccumulatorTest, ExpiredRecordsNameTheLastError) {
+  Start({});
+  Append(0, 1);
+  accumulator_->OnMetadata(client::KafkaError(ErrorCode::kNetworkException, "No token."), now_);
+  EXPECT_THAT(MessagesAtExpiry(), ElementsAre(EndsWith("Last error: No token.")));
+  SetLeaders({1, -1}, 1);
+  Append(0, 3);
+  Send(1);
+  Respond(1, ErrorCode::kKafkaStorageError);
+  const auto names_disk = testing::HasSubstr("Last error: Disk error");
+  EXPECT_THAT(MessagesAtExpiry(), ElementsAre(names_disk, names_disk));
+  Append(0, 1);
+  Append(1, 1);
+  accumulator_->OnDisconnected(1, client::KafkaError(ErrorCode::kNetworkException, "Refused."),
+                               now_);
+  EXPECT_THAT(MessagesAtExpiry(), ElementsAre(EndsWith("Refused."), EndsWith("has no leader.")));
 }
 
 TEST_F(AccumulatorTest, RecordsWaitForAMissingTopicUntilMaxBlockMs) {

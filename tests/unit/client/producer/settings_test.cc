@@ -53,11 +53,46 @@ TEST(ProducerSettingsTest, TimesFitEachOther) {
   EXPECT_EQ(SettingsWith({{"linger.ms", "200000"}}).delivery_timeout, Millis(230'000));
   EXPECT_EQ(SettingsWith({{"linger.ms", "0.5"}}).linger, Millis(1));
   EXPECT_EQ(SettingsWith({{"delivery.timeout.ms", "0"}}).delivery_timeout, kForever);
-  EXPECT_EQ(SettingsWith({{"delivery.timeout.ms", "900"}}).client.request_timeout, Millis(900));
   EXPECT_EQ(SettingsWith({{"reconnect.backoff.ms", "5000"}}).reconnect.After(9), Millis(5000));
   const Settings transactional = SettingsWith({{"transactional.id", "a"}, {"linger.ms", "90000"}});
   EXPECT_EQ(transactional.delivery_timeout, Millis(60'000));
   EXPECT_EQ(transactional.linger, Millis(30'000));
+}
+
+TEST(ProducerSettingsTest, TheDeliveryTimeoutLeavesTimeForARetry) {
+  const auto request_ms = [](const client::Properties& properties) {
+    return SettingsWith(properties).client.request_timeout.count();
+  };
+  EXPECT_EQ(request_ms({{"delivery.timeout.ms", "900"}}), 450);
+  EXPECT_EQ(request_ms({{"delivery.timeout.ms", "900"}, {"retries", "0"}}), 900);
+  EXPECT_EQ(request_ms({{"request.timeout.ms", "200000"}}), 200'000);
+}
+
+TEST(ProducerSettingsTest, TextAfterANumberCausesAWarning) {
+  const Settings settings =
+      SettingsWith({{"linger.ms", "10 # wait"}, {"retries", "3;"}, {"acks", "1 # leader"}});
+  EXPECT_EQ(settings.linger, Millis(10));
+  EXPECT_EQ(settings.retries, 3);
+  EXPECT_EQ(settings.acks, 1);
+  ASSERT_EQ(settings.warnings.size(), 3U);
+  EXPECT_EQ(settings.warnings[0],
+            "The value '3;' of configuration retries has text after the number. Using 3.");
+}
+
+TEST(ProducerSettingsTest, OtherValuesOfReleasedCommandsApply) {
+  const Settings settings = SettingsWith(
+      {{"metadata.max.age.ms", "-1"}, {"buffer.memory", "-1"}, {"receive.buffer.bytes", "8192"}});
+  EXPECT_EQ(settings.metadata_age_max, kForever);
+  EXPECT_EQ(settings.buffer_bytes, 1024U);
+  EXPECT_EQ(settings.socket_buffers.receive, 8192);
+}
+
+TEST(ProducerSettingsTest, LosingIdempotenceToManyRequestsInFlightCausesAWarning) {
+  client::Properties properties = {{"max.in.flight.requests.per.connection", "6"}};
+  EXPECT_THAT(SettingsWith(properties).warnings,
+              testing::ElementsAre(HasSubstr("Idempotence is off")));
+  properties["enable.idempotence"] = "false";
+  EXPECT_THAT(SettingsWith(properties).warnings, testing::IsEmpty());
 }
 
 TEST(ProducerSettingsTest, InvalidValuesAreErrors) {
@@ -89,9 +124,10 @@ TEST(ProducerSettingsTest, NameThePartitionerAndTheCompressionLevel) {
 }
 
 TEST(ProducerSettingsTest, UnknownKeysCauseAWarning) {
-  EXPECT_EQ(UnusedKeysWarning({{"acks", ""}, {"ssl.a", ""}, {"partitioner.a", ""}}), std::nullopt);
-  EXPECT_THAT(UnusedKeysWarning({{"akcs", ""}, {"group.id", ""}}).value_or(""),
-              HasSubstr("'[akcs, group.id]'"));
+  EXPECT_THAT(SettingsWith({{"acks", "1"}, {"ssl.a", ""}, {"partitioner.a", ""}}).warnings,
+              testing::IsEmpty());
+  EXPECT_THAT(SettingsWith({{"akcs", ""}, {"group.id", ""}}).warnings,
+              testing::ElementsAre(HasSubstr("'[akcs, group.id]'")));
 }
 
 }  // namespace
