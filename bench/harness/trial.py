@@ -74,7 +74,7 @@ class Trial:
     def remove_topics(self) -> None:
         """Returns when their files are gone, so that the removal does not slow the next measurement.
 
-        Garam frees the space of a deleted topic at only 100 MB/s, and replacing its cluster takes under a second.
+        Garam frees the space of a deleted topic in small steps, and replacing its cluster takes under a second.
         Kafka's brokers must keep running to stay warm.
         """
         if self.is_kafka:
