@@ -9,6 +9,7 @@
 #include "common/records/record_batch.h"
 #include "common/status.h"
 #include "coordinator/metadata/image/metadata_image.h"
+#include "storage/log/segment_range.h"
 #include "tests/unit/broker/batch_builder.h"
 
 namespace garam::sim {
@@ -341,6 +342,21 @@ void Workload::ProduceOnce(const Target& target, std::function<void()> done) {
   });
 }
 
+void Workload::LoadRange(absl::StatusOr<ReadResult>& result) {
+  if (!result.ok() || result->range == nullptr) return;
+  const absl::StatusOr<Bytes> loaded = std::exchange(result->range, nullptr)->Load();
+  if (!loaded.ok()) {
+    if (storage::IsDamaged(loaded.status()) && !options_.has(Fault::kRot)) {
+      world_.Fail("cannot load a range: " + loaded.status().ToString());
+    }
+    result = loaded.status();
+    return;
+  }
+  for (size_t at = 0; at < loaded->size(); at += result->batches.back().size()) {
+    result->batches.push_back(loaded->Slice(at, RecordBatchView(loaded->data() + at).size_bytes()));
+  }
+}
+
 void Workload::KeepReading(size_t number) {
   if (stopped_) return;
   world_.After(world_.Around(options_.produce_every * 4) + Micros(100),
@@ -355,8 +371,11 @@ void Workload::KeepReading(size_t number) {
     // Mostly at the end, as consumers do.
     spec.from = Offset(static_cast<int64_t>(
         end < 10 || world_.Chance(0.2) ? world_.Below(end + 1) : end - world_.Below(10)));
-    spec.bytes_max = 1000;
+    spec.accepts_range = AcceptsRange();
+    // Some reads are large enough for a range.
+    spec.bytes_max = world_.events() % 8 == 0 ? 100'000 : 1000;
     partition->Read(spec, [this, source = SourceOf(*partition)](absl::StatusOr<ReadResult> result) {
+      LoadRange(result);
       if (!result.ok()) return;
       world_.After(Micros(10), [this, source, read = *std::move(result)] {
         for (const Bytes& batch : read.batches) {
@@ -408,9 +427,13 @@ void Workload::ReadFrom(const Target& target, Offset from, std::function<void()>
         spec.from = from;
         spec.bytes_max = 100'000;
         const auto data = std::dynamic_pointer_cast<DataPartition>(partition);
-        const bool unwritten = from >= data->replica().log().written_offset();
-        partition->Read(spec, [this, target, from, done, take, again, unwritten,
+        spec.accepts_range = AcceptsRange();
+        // A read of a range is empty if compaction replaces a segment meanwhile.
+        const bool may_be_empty =
+            spec.accepts_range || from >= data->replica().log().written_offset();
+        partition->Read(spec, [this, target, from, done, take, again, may_be_empty,
                                source = SourceOf(*partition)](absl::StatusOr<ReadResult> result) {
+          LoadRange(result);
           // A broker counts as hung for some seconds after its disk has recovered.
           const bool is_hung = result.status() == LeaderDiskHangs();
           if (ErrcOf(result.status()) == Errc::kNotLeader || is_hung || !take()) return;
@@ -420,7 +443,7 @@ void Workload::ReadFrom(const Target& target, Offset from, std::function<void()>
             return ReadAll(target, done);
           }
           if (!result.ok()) return world_.Fail("cannot read: " + result.status().ToString());
-          if (unwritten && result->batches.empty() && from < oracle_.end_offset(source.group)) {
+          if (may_be_empty && result->batches.empty() && from < oracle_.end_offset(source.group)) {
             return world_.After(Millis(20), again);
           }
           world_.After(Micros(10), [this, target, from, done, source, read = *std::move(result)] {

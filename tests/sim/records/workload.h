@@ -65,6 +65,10 @@ class Workload {
   void Append(SimNode& at, const std::shared_ptr<Partition>& partition, const Bytes& batch,
               const IdempotentClient::Done& done,
               const std::optional<TransactionPermit>& permit = std::nullopt);
+  // Whether the next read accepts a segment range. It draws no random number.
+  bool AcceptsRange() const { return world_.events() % 2 == 0; }
+  // Replaces the result's range with its batches, or the result with the error of loading them.
+  void LoadRange(absl::StatusOr<ReadResult>& result);
   // A number that no other record has.
   uint64_t NextValue() { return ++last_value_; }
   // The partition on the node that leads it by the node's own word, confirmed; null while none.

@@ -53,8 +53,10 @@ void CommittedReader::Read() {
         spec.from = next.value_or(start);
         spec.isolation = Isolation::kReadCommitted;
         spec.bytes_max = stopped_ ? kFinalReadBytesMax : kReadBytesMax;
+        spec.accepts_range = workload_.AcceptsRange();
         partition->Read(spec, [this, request, source = SourceOf(*partition),
                                from = spec.from](absl::StatusOr<ReadResult> result) {
+          workload_.LoadRange(result);
           world_.After(Micros(10), [this, request, source, from, result = std::move(result)] {
             OnResponse(request, source, from, result);
           });

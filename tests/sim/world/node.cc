@@ -133,6 +133,12 @@ BrokerConfig SimNode::Config() const {
     config.cleaner.dedupe_bytes = 200;  // Seldom enough for a log at once.
     config.cleaner.bytes_per_second = env_.options.cleaner_bytes_per_second;
   }
+  // The logs are small, so only a small budget delays copies and compaction. It would also delay
+  // the scrubber, and the progress that some runs check.
+  if (env_.options.seed % 5 == 1 && !env_.options.has(Fault::kRot) &&
+      !env_.options.checks_progress) {
+    config.background_bytes_per_second_min = 200'000;
+  }
   // Where nothing rots there is nothing to be found.
   config.scrub_bytes_per_second = env_.options.has(Fault::kRot) ? 4 << 20 : 0;
   return config;
