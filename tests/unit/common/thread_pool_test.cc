@@ -4,6 +4,7 @@
 #include <sched.h>
 
 #include <atomic>
+#include <barrier>
 #include <future>
 #include <thread>
 
@@ -40,6 +41,40 @@ TEST(ThreadPoolTest, BackgroundWorkHasThreadsOfItsOwnThatGiveWay) {
   release.set_value();
   pool.Submit([&] { normal.set_value(policy()); });
   EXPECT_EQ(normal.get_future().get(), policy());
+}
+
+TEST(ThreadPoolTest, BulkAndComputeJobsHaveThreadsOfTheirOwn) {
+  std::promise<void> release;
+  std::promise<int> bulk;
+  std::promise<int> compute;
+  std::promise<int> normal;
+  bool queued_job_ran = false;
+  ThreadPool pool("test", 1);
+  pool.SubmitBulk([&] {
+    bulk.set_value(sched_getscheduler(0));
+    release.get_future().wait();
+  });
+  pool.SubmitBulk([&queued_job_ran] { queued_job_ran = true; });
+  EXPECT_EQ(bulk.get_future().get(), SCHED_BATCH);
+  while (pool.busy_time() == Duration(0)) std::this_thread::yield();
+  pool.SubmitCompute([&compute] { compute.set_value(sched_getscheduler(0)); });
+  pool.Submit([&normal] { normal.set_value(sched_getscheduler(0)); });
+  EXPECT_EQ(compute.get_future().get(), SCHED_BATCH) << "while the bulk thread is held";
+  EXPECT_EQ(normal.get_future().get(), SCHED_OTHER);
+  release.set_value();
+  pool.Stop();
+  EXPECT_TRUE(queued_job_ran);
+}
+
+// The jobs of a round end only when all of them have started.
+TEST(ThreadPoolTest, EveryJobWakesAnIdleThread) {
+  constexpr int kThreads = 3;
+  std::barrier round(kThreads + 1);
+  ThreadPool pool("test", kThreads);
+  for (int i = 0; i < 100; ++i) {
+    for (int job = 0; job < kThreads; ++job) pool.Submit([&round] { round.arrive_and_wait(); });
+    round.arrive_and_wait();
+  }
 }
 
 TEST(ThreadPoolTest, AJobAfterStopIsDestroyedUnrun) {

@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <functional>
 #include <future>
 #include <memory>
 
@@ -48,6 +49,55 @@ TEST(ShardLoopTest, KeepsTheOrderOfPostsOfDifferentThreads) {
   });
   RunOn(loop, [] {});
   EXPECT_THAT(order, ElementsAre(1, 2, 3));
+}
+
+TEST(ShardLoopTest, RunsBackgroundTasksInOrderAfterTheTasksThatAreReady) {
+  std::vector<int> order;
+  std::promise<void> last;
+  ShardLoop loop("shard-0");
+  loop.Start();
+  loop.Post([&] {
+    loop.PostBackground([&] {
+      order.push_back(3);
+      loop.PostBackground([&] { last.set_value(); });
+    });
+    loop.Post([&] { order.push_back(1); });
+    loop.PostBackground([&] { order.push_back(4); });
+    loop.Post([&] { order.push_back(2); });
+  });
+  ASSERT_EQ(last.get_future().wait_for(kDeadline), std::future_status::ready);
+  EXPECT_THAT(order, ElementsAre(1, 2, 3, 4));
+}
+
+// Each kind of task posts its successor, so both kinds are always waiting.
+TEST(ShardLoopTest, OrdinaryAndBackgroundTasksBothProgressOnABusyLoop) {
+  int turns = 0;
+  bool background_ran_last = false;
+  std::promise<void> done;
+  std::function<void()> ordinary;
+  std::function<void()> background;
+  ShardLoop loop("shard-0");
+  ordinary = [&] {
+    if (std::exchange(background_ran_last, false) && ++turns == 10) return done.set_value();
+    loop.Post(ordinary);
+  };
+  background = [&] {
+    background_ran_last = true;
+    loop.PostBackground(background);
+  };
+  loop.Post(ordinary);
+  loop.Post(background);
+  loop.Start();
+  EXPECT_EQ(done.get_future().wait_for(kDeadline), std::future_status::ready);
+}
+
+TEST(ShardLoopTest, StopDestroysBackgroundTasksThatHaveNotRun) {
+  const auto token = std::make_shared<int>(0);
+  ShardLoop loop("shard-0");
+  loop.PostBackground([token] { ++*token; });
+  loop.Stop();
+  EXPECT_EQ(token.use_count(), 1);
+  EXPECT_EQ(*token, 0);
 }
 
 TEST(ShardLoopTest, FiresTimersByDeadlineThenByAge) {

@@ -95,6 +95,7 @@ class PartitionFixture : public ::testing::Test, protected ReplicaEvents {
   storage::FakeKvStore kv_;
   NoPeers peers_;
   ReplicationThrottle throttle_;
+  BackgroundBudget background_budget_{16e6};
   Shard shard_{{.self = kSelf,
                 .executor = home_,
                 .pool = pool_,
@@ -104,6 +105,7 @@ class PartitionFixture : public ::testing::Test, protected ReplicaEvents {
                 .streams = peers_,
                 .control = peers_,
                 .throttle = throttle_,
+                .background_budget = background_budget_,
                 .random_seed = 1,
                 .boot_id = "boot",
                 .batch_cache_bytes = 1 << 20,

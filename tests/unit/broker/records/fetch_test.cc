@@ -72,6 +72,19 @@ TEST_F(FetchTest, AnswersAtOnceWhatIsThereWithoutATimerOrAWatch) {
   EXPECT_EQ(partition->watches(), 0U);
 }
 
+TEST_F(FetchTest, ReadsManyBytesInSeveralTasks) {
+  for (int i = 0; i < 3; ++i) {
+    Add()->Append(BatchOf(300'000));
+    Ask(partitions_.back());
+  }
+  Start();
+  EXPECT_EQ(partitions_[1]->reads, 1);
+  EXPECT_EQ(partitions_[2]->reads, 0);
+  Settle();
+  ASSERT_EQ(answers_, 1);
+  EXPECT_EQ(BytesOf(2), BytesOf(0));
+}
+
 TEST_F(FetchTest, IsWokenByTheCommitAndNeverReadsBefore) {
   auto partition = Add();
   Ask(partition);

@@ -39,7 +39,7 @@ TEST_F(CountedPoolTest, IsIdleAfterTheLastJobOnceAndNoMore) {
 }
 
 TEST_F(CountedPoolTest, AJobThatAnotherSubmitsIsWaitedForAsWell) {
-  pool_.Submit([this] { pool_.Submit([] {}); });
+  pool_.Submit([this] { pool_.SubmitBulk([] {}); });
   AwaitIdle();
   behind_.RunOne();
   EXPECT_EQ(idle_, 0);

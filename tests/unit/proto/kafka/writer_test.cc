@@ -68,6 +68,26 @@ TEST(WriterTest, TheFramesLengthCountsSplicedRecordsToo) {
   EXPECT_EQ(LoadBigEndian<int32_t>(frame.data()), frame.size() - 4);
 }
 
+TEST(WriterTest, AnEmptyPieceMarksEachPlaceholderAndTheLengthsCountItsBytes) {
+  const std::string absent(70'000, 'p');
+  RecordsList placeholders;
+  RecordsList complete;
+  for (const size_t size : {size_t{0}, size_t{10}, size_t{5000}}) {
+    const Bytes present = Bytes::Take(std::string(size, 'x'));
+    placeholders.AddPlaceholder(absent.size());
+    placeholders.Add(present);
+    complete.Add(Bytes::Copy(absent));
+    complete.Add(present);
+  }
+  for (const int16_t version : {int16_t{11}, int16_t{12}}) {
+    const auto pieces = EncodeResponse(ResponseWith(placeholders), version, 1);
+    ASSERT_TRUE(pieces.ok());
+    std::string filled;
+    for (const Bytes& piece : *pieces) filled += piece.empty() ? absent : piece.view();
+    EXPECT_TRUE(filled == Join(EncodeResponse(ResponseWith(complete), version, 1).value()));
+  }
+}
+
 TEST(WriterTest, GrowsWhileNothingIsLost) {
   MetadataResponse response;
   for (int i = 0; i < 3000; ++i)

@@ -63,7 +63,11 @@ TEST_F(DescriptorCacheTest, TheLeastRecentlyUsedFileLosesItsDescriptorAndGetsOne
   EXPECT_FALSE(b->IsOpen());
   char byte = 0;
   EXPECT_EQ(b->TryRead(0, &byte, 1).value(), std::nullopt) << "opening may block";
+  EXPECT_FALSE(b->IsCached(0, 1));
+  EXPECT_EQ(b->CacheVersion(), std::nullopt);
   EXPECT_EQ(ContentOf(*b).value(), "B");
+  EXPECT_TRUE(b->IsCached(0, 1));
+  EXPECT_EQ(b->CacheVersion(), 0U);
   EXPECT_EQ(b->TryRead(0, &byte, 1).value(), 1);
   EXPECT_FALSE(a->IsOpen());
 }

@@ -5,7 +5,6 @@
 
 #include <cerrno>
 
-#include "absl/strings/str_cat.h"
 #include "common/testing/fake_executor.h"
 #include "storage/testing/fake_file_system.h"
 
@@ -36,16 +35,19 @@ class FileReaperTest : public ::testing::Test {
       clock_.Advance(Millis(1));
     }
   }
-  // Sizes of the file as time goes on, until it is `end` bytes.
-  std::vector<int64_t> Shrink(File& file, int64_t end) {
-    std::vector<int64_t> sizes;
-    for (int ms = 0; ms < 1000 && (sizes.empty() || sizes.back() > end); ++ms) {
-      Settle();
-      const int64_t size = *file.Size();
-      if (sizes.empty() || size != sizes.back()) sizes.push_back(size);
-      clock_.Advance(Millis(1));
+  // The sizes that the file has until one piece is left.
+  std::vector<int64_t> Shrink(File& file) {
+    std::vector<int64_t> sizes{*file.Size()};
+    for (int steps = 0; steps < 5000 && sizes.back() > kPiece; ++steps) {
+      if (!home_.RunOne() && !pool_.RunOne()) clock_.Advance(Millis(1));
+      if (*file.Size() != sizes.back()) sizes.push_back(*file.Size());
     }
     return sizes;
+  }
+  // Lowers the budget to its minimum, which is one piece per second.
+  void Produce() {
+    budget_.OnProducerWrite(0, Millis(1), clock_.Mono());
+    clock_.Advance(RateControl::kInterval);
   }
 
   static constexpr int64_t kPiece = FileReaper::kPieceBytes;
@@ -54,7 +56,10 @@ class FileReaperTest : public ::testing::Test {
   FakeClock clock_;
   FakeExecutor home_{clock_};
   FakeBlockingPool pool_;
-  FileReaper reaper_{fs_, pool_, home_, clock_};
+  BackgroundBudget budget_{kPiece / 8.0};
+  BackgroundScheduler background_{budget_, home_, clock_};
+  const std::string directory_ = "d";
+  FileReaper reaper_{{fs_, pool_, home_, clock_, &background_, directory_}};
 };
 
 TEST_F(FileReaperTest, EachGoesAfterItsOwnDelay) {
@@ -79,15 +84,12 @@ TEST_F(FileReaperTest, AFolderGoesWithAllThatIsInIt) {
   EXPECT_THAT(Left(), ElementsAre("d/a.deleted", "d/b.deleted"));
 }
 
-TEST_F(FileReaperTest, ALargeFileGoesPieceByPieceWithPauses) {
+TEST_F(FileReaperTest, ALargeFileIsTruncatedToMultiplesOfAPiece) {
   const std::shared_ptr<File> file = Make("d/large.deleted", 3 * kPiece + 5);
-  const MonoTime begin = clock_.Mono();
   reaper_.Reap("d/large.deleted", Millis(0));
   reaper_.Reap("d/a.deleted", Millis(1));
-  EXPECT_THAT(Shrink(*file, 5 + kPiece), ElementsAre(5 + 2 * kPiece, 5 + kPiece));
-  EXPECT_GE(clock_.Mono() - begin, Millis(20));
+  EXPECT_THAT(Shrink(*file), ElementsAre(3 * kPiece + 5, 3 * kPiece, 2 * kPiece, kPiece));
   EXPECT_THAT(Left(), ElementsAre("d/a.deleted", "d/b.deleted")) << "its name goes first";
-  EXPECT_THAT(Shrink(*file, 5), ElementsAre(5 + kPiece, 5));
   RunFor(100);
   EXPECT_THAT(Left(), ElementsAre("d/b.deleted"));
 }
@@ -98,9 +100,9 @@ TEST_F(FileReaperTest, LargeFilesOfAFolderGoSoAsWell) {
   const std::shared_ptr<File> two = Make("d/c.deleted/2", 2 * kPiece);
   Make("d/c.deleted/small", 5);
   reaper_.Reap("d/c.deleted", Millis(0));
-  EXPECT_THAT(Shrink(*one, kPiece), ElementsAre(kPiece));
+  EXPECT_THAT(Shrink(*one), ElementsAre(2 * kPiece, kPiece));
   EXPECT_EQ(*two->Size(), 2 * kPiece) << "one after the other";
-  EXPECT_THAT(Shrink(*two, kPiece), ElementsAre(2 * kPiece, kPiece));
+  EXPECT_THAT(Shrink(*two), ElementsAre(2 * kPiece, kPiece));
   RunFor(100);
   EXPECT_THAT(Left(), ElementsAre("d/a.deleted", "d/b.deleted"));
 }
@@ -118,19 +120,34 @@ TEST_F(FileReaperTest, WhatIsStillReadIsLeftAlone) {
   EXPECT_EQ(*nameless->Size(), 2 * kPiece);
   reader.reset();
   clock_.Advance(Millis(1000));
-  EXPECT_THAT(Shrink(*named, kPiece), ElementsAre(kPiece));
-  EXPECT_THAT(Shrink(*nameless, kPiece), ElementsAre(2 * kPiece, kPiece));
+  EXPECT_THAT(Shrink(*named), ElementsAre(2 * kPiece, kPiece));
+  EXPECT_THAT(Shrink(*nameless), ElementsAre(2 * kPiece, kPiece));
 }
 
-TEST_F(FileReaperTest, WithMuchToDoThereAreNoPauses) {
-  std::vector<std::shared_ptr<File>> files;
-  for (int i = 0; i < 12; ++i) {
-    files.push_back(Make(absl::StrCat("d/", i), 9 * kPiece));
-    reaper_.Free(files.back(), {});
-  }
+// The budget is asked after a piece, and allows its first step at once.
+TEST_F(FileReaperTest, PiecesWaitForTheBudgetBesideProducers) {
+  const std::shared_ptr<File> file = Make("d/large", 9 * kPiece);
+  Produce();
+  reaper_.Free(file, {});
+  RunFor(1000);
+  EXPECT_EQ(*file->Size(), 7 * kPiece);
   Settle();
-  EXPECT_EQ(*files[0]->Size(), kPiece);
-  EXPECT_GT(*files[11]->Size(), kPiece);
+  EXPECT_EQ(*file->Size(), 6 * kPiece);
+  bool stopped = false;
+  reaper_.Stop([&stopped] { stopped = true; });
+  Settle();
+  EXPECT_TRUE(stopped) << "without waiting for the budget";
+  RunFor(2000);
+  EXPECT_EQ(*file->Size(), 6 * kPiece);
+}
+
+TEST_F(FileReaperTest, PiecesDoNotWaitUntilATenthOfTheDiskIsFree) {
+  const std::shared_ptr<File> file = Make("d/large", 100 * kPiece);
+  fs_.SetQuota(100 * kPiece);
+  Produce();
+  reaper_.Free(file, {});
+  Settle();
+  EXPECT_EQ(*file->Size(), 89 * kPiece);
 }
 
 TEST_F(FileReaperTest, WhatCannotBeDeletedIsLeftAndTheRestGoes) {

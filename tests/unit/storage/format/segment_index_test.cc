@@ -43,6 +43,9 @@ TEST(SegmentIndexTest, ALookupGivesTheLastRowAtOrBeforeWhatIsWanted) {
   EXPECT_EQ(index.FindOffset(Offset(30)), Point(3));
   EXPECT_EQ(index.FindOffset(Offset(999)), Point(5));
   EXPECT_EQ(index.FindIndex(LogIndex(4)), Point(4));
+  EXPECT_EQ(index.FindPosition(0), Point(1));
+  EXPECT_EQ(index.FindPosition(299), Point(2));
+  EXPECT_EQ(index.FindPosition(300), Point(3));
   // A batch at 1004 is behind every row before which all is below 1004.
   EXPECT_EQ(index.FindTimestamp(1004), Point(3));
   EXPECT_EQ(index.FindTimestamp(0), Point(1));

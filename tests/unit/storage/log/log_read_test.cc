@@ -103,6 +103,18 @@ TEST_F(LogReadTest, WhatIsInMemoryIsReadAtOnce) {
   EXPECT_TRUE(called);
 }
 
+TEST_F(LogReadTest, ALargeReadUsesThePoolAlsoIfItIsInMemory) {
+  Open();
+  Append("a");
+  Append(std::string(300'000, 'b'));
+  int called = 0;
+  log_->Read(Offset(0), Offset(2), 1000, [&called](auto) { ++called; });
+  log_->Read(Offset(0), Offset(2), 1 << 20, [&called](auto) { ++called; });
+  EXPECT_EQ(called, 1);
+  Settle();
+  EXPECT_EQ(called, 2);
+}
+
 TEST_F(LogReadTest, StepsOfAnySizeSeeEveryBatchOnceAndNoPrivateFrame) {
   FillThreeSegments();
   Seal();

@@ -262,12 +262,14 @@ TEST(ControlPlaneTest, AStreamThatIsStuckOneWayIsReplacedByDiallingAnew) {
   ASSERT_TRUE(one.StreamIs(NodeId(2), {true, false, true}));
   const NodeCondition condition{Millis(2500), {NodeId(2)}, true, raft::Degradation::kHungDisk,
                                 true,         "/data"};
-  one.plane->SendHeartbeat(NodeId(2), {.unheard = 7, .condition = condition});
+  one.plane->SendHeartbeat(NodeId(2),
+                           {.unheard = 7, .condition = condition, .has_slow_writes = true});
   EXPECT_TRUE(two.core.WaitUntil([&] { return two.core.heartbeats[NodeId(1)] > 0; }));
   two.core.Look<void>([&] {
     EXPECT_EQ(two.core.heartbeats[NodeId(1)], 1);
     EXPECT_EQ(two.core.last_heartbeat.unheard, 7U);
     EXPECT_EQ(two.core.last_heartbeat.condition, condition);
+    EXPECT_TRUE(two.core.last_heartbeat.has_slow_writes);
   });
 }
 
@@ -351,7 +353,8 @@ TEST(ControlPlaneTest, AnnouncementsShareAConnectionAndReachARestartedNodeAtOnce
 TEST(ControlPlaneTest, PiecesOfLogsTravelWhole) {
   Node one(Identity(1, 11));
   Node two(Identity(2, 22));
-  const CopyRequest asked{RaftGroupId(5), CopyRequest::Piece{LogIndex(7), 1000, 1 << 20}};
+  const CopyRequest asked{RaftGroupId(5), CopyRequest::Piece{LogIndex(7), 1000, 1 << 20},
+                          NodeId(1)};
   const CopyReply piece{std::string(1 << 20, 'p'), "image"};
   two.core.Set([&] { two.core.copy_answer = piece; });
   one.plane->SetPeer(two.address());
