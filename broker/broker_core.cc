@@ -243,7 +243,8 @@ void BrokerCore::MakeShards(PeerControl& control, PeerStreams& streams) {
                  env_.folder.path(),
                  {config_.journal_logs_min, config_.journal_file_bytes},
                  &event_log_,
-                 &compute_pool_}));
+                 &compute_pool_,
+                 config_.range_bytes_min}));
     shards_.back()->SetProducerExpiration(config_.producer_expiration);
   }
 }

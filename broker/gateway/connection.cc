@@ -7,7 +7,6 @@
 #include "broker/gateway/dispatch.h"
 #include "broker/gateway/request_start.h"
 #include "common/logging.h"
-#include "storage/log/segment_range.h"
 
 namespace garam {
 namespace {

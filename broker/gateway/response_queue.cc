@@ -13,7 +13,6 @@
 #include "absl/cleanup/cleanup.h"
 #include "common/check.h"
 #include "common/status.h"
-#include "storage/log/segment_range.h"
 
 namespace garam {
 namespace {

@@ -16,15 +16,12 @@
 #include "absl/status/statusor.h"
 #include "broker/asio/byte_stream.h"
 #include "broker/gateway/request_counts.h"
+#include "broker/partition/partition.h"
 #include "common/bytes.h"
 #include "common/clock.h"
 #include "common/memory_budget.h"
 
 namespace garam {
-
-namespace storage {
-struct SegmentRange;
-}
 
 // An encoded response. Each empty piece stands for the next of `ranges`.
 struct ResponseFrame {

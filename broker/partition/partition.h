@@ -24,12 +24,9 @@
 #include "common/types/transaction.h"
 #include "common/types/transaction_permit.h"
 #include "common/uuid.h"
+#include "storage/log/segment_range.h"
 
 namespace garam {
-
-namespace storage {
-struct SegmentRange;
-}
 
 class GroupCoordinator;
 class Replica;

@@ -14,7 +14,6 @@ namespace {
 
 // How long a follower caches new batches after a consumer's last fetch.
 constexpr Duration kFollowerCacheTime = std::chrono::seconds(10);
-constexpr size_t kCopiedBytesMax = 256 << 10;
 
 void SetRecords(ReadResult& result, std::vector<Bytes> batches) {
   result.batches = std::move(batches);
@@ -195,8 +194,9 @@ void PartitionReader::Read(const ReadSpec& spec,
 // A socket must copy batches that are in memory, so a large read is cheaper from the page cache.
 void PartitionReader::ReadRecent(const ReadSpec& spec, Offset end, ReadResult& result) {
   storage::Log& log = context_.replica.log();
+  const size_t copied_bytes_max = 4 * log.options().range_bytes_min;
   if (spec.accepts_range && !context_.DiskHangs() &&
-      tail_.BytesToRead(spec.from, end, spec.bytes_max, false) > kCopiedBytesMax &&
+      tail_.BytesToRead(spec.from, end, spec.bytes_max, false) > copied_bytes_max &&
       log.OffersRange(spec.from, end, spec.bytes_max)) {
     SetRecords(result, log.FindVerifiedRange(spec.from, end, spec.bytes_max));
     if (result.range != nullptr) return;

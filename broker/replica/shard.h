@@ -80,6 +80,7 @@ struct ShardEnv {
   storage::JournalOptions journal{};
   EventLog* event_log = nullptr;
   BlockingPool* compute_pool = nullptr;  // For heavy jobs. Null: they use `pool`.
+  size_t range_bytes_min = storage::LogOptions().range_bytes_min;
 };
 
 class Shard {
@@ -102,6 +103,7 @@ class Shard {
   EventLog* event_log() const { return env_.event_log; }  // May be null.
   MonoTime now() const { return env_.clock.Mono(); }
   Random& random() { return random_; }
+  size_t range_bytes_min() const { return env_.range_bytes_min; }
   const std::string& boot_id() const { return env_.boot_id; }
   BatchCache& batch_cache() { return batch_cache_; }
   CommitPoints& commit_points() { return commit_points_; }

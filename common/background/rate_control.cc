@@ -7,8 +7,6 @@ namespace {
 
 // Copies, compaction and deletion must keep up with the producers, however slow the writes get.
 constexpr double kKeepUpFactor = 2;
-// After this many halvings, background work is no longer the cause of slow writes.
-constexpr int kHalvingsMax = 5;
 // Smaller differences are the noise of the kernel's scheduler.
 constexpr Duration kLatencyTolerance = Micros(100);
 
@@ -22,11 +20,12 @@ void RateControl::EndInterval(const Interval& interval) {
   const double used = std::max(0.0, RateOfInterval(interval.background_bytes) - keep_up_rate_);
   keep_up_rate_ = (keep_up_rate_ + kKeepUpFactor * RateOfInterval(interval.producer_bytes)) / 2;
   if (interval.writes > 0) {
-    JudgeLatency(interval.write_time / interval.writes, used <= 1.5 * rate_min_);
+    JudgeLatency(interval.write_time / interval.writes,
+                 used <= 1.5 * rate_min_ || spare_rate_ <= rate_min_);
   } else {
-    slow_intervals_ = 0;
+    has_slow_writes_ = false;
   }
-  if (has_slow_writes() || interval.slows_peer) {
+  if (has_slow_writes_ || interval.slows_peer) {
     spare_rate_ = std::min(spare_rate_, used) / 2;
   } else if (interval.writes > 0) {
     // A rate that was not used is not known to be harmless.
@@ -39,12 +38,10 @@ void RateControl::EndInterval(const Interval& interval) {
 
 // The usual latency must not rise because of background work, or that work would take ever more.
 void RateControl::JudgeLatency(Duration mean, bool is_background_minimal) {
-  const bool is_slow = !usual_latency_ || mean > *usual_latency_ * 3 / 2 + kLatencyTolerance;
-  slow_intervals_ = is_slow ? std::min(slow_intervals_ + 1, kHalvingsMax) : 0;
-  const bool may_rise = is_background_minimal || slow_intervals_ == kHalvingsMax;
+  has_slow_writes_ = !usual_latency_ || mean > *usual_latency_ * 3 / 2 + kLatencyTolerance;
   if (!usual_latency_) {
-    if (may_rise) usual_latency_ = mean;
-  } else if (may_rise || mean < *usual_latency_) {
+    if (is_background_minimal) usual_latency_ = mean;
+  } else if (is_background_minimal || mean < *usual_latency_) {
     // One long stall, as during an election, has a limited effect.
     const Duration limit = 4 * *usual_latency_ + kLatencyTolerance;
     *usual_latency_ += (std::min(mean, limit) - *usual_latency_) / 4;

@@ -33,7 +33,7 @@ class RateControl {
 
   double rate() const { return spare_rate_ + keep_up_rate_; }
   // Whether the last interval's writes were slower than usual.
-  bool has_slow_writes() const { return slow_intervals_ > 0; }
+  bool has_slow_writes() const { return has_slow_writes_; }
 
  private:
   void JudgeLatency(Duration mean, bool is_background_minimal);
@@ -42,7 +42,7 @@ class RateControl {
   double spare_rate_ = kUnlimited;  // At least rate_min_.
   double keep_up_rate_ = 0;         // Follows the producers' rate.
   std::optional<Duration> usual_latency_;
-  int slow_intervals_ = 0;  // Consecutive ones.
+  bool has_slow_writes_ = false;
 };
 
 }  // namespace garam

@@ -108,6 +108,7 @@ BrokerConfig SimNode::Config() const {
   config.journal_logs_min = env_.options.journal.logs_min;
   config.journal_file_bytes = env_.options.journal.file_bytes;
   config.leader_settle = env_.options.leader_settle;
+  config.range_bytes_min = 64;
   config.append_bytes_max = env_.options.append_bytes_max;
   config.inflight_bytes_max = env_.options.inflight_bytes_max;
   // As defaults: a topic itself may not ask for segments as small as these.

@@ -76,6 +76,15 @@ TEST_F(RateControlTest, AcceptsALatencyThatBackgroundWorkDoesNotCause) {
   EXPECT_GT(control_.rate(), rate);
 }
 
+TEST_F(RateControlTest, DoesNotLearnItsFirstLatencyDuringAFastCopy) {
+  for (int i = 0; i < 12; ++i) {
+    const double used = std::min(control_.rate(), 4e9);
+    EndInterval(Micros(1000 + static_cast<int64_t>(used / 1e5)), used);
+  }
+  EndInterval(2 * kUsual, control_.rate());
+  EXPECT_TRUE(control_.has_slow_writes());
+}
+
 TEST_F(RateControlTest, OneLongStallDoesNotHideSlowWrites) {
   RaiseRate();
   EndInterval(Millis(5000), 0);
