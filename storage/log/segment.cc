@@ -54,7 +54,9 @@ absl::Status SegmentFile::Reserve(int64_t end, bool zeroed) {
   const int64_t ahead = zeroed ? from + step : end + step;
   absl::Status status = file->Allocate(from, std::max(end, ahead) - from);
   if (IsDiskFull(status)) {
-    return end > from ? file->Allocate(from, end - from) : absl::OkStatus();
+    if (end > from) RETURN_IF_ERROR(file->Allocate(from, end - from));
+    reserved_end_ = std::max(reserved_end_, end);
+    return absl::OkStatus();
   }
   RETURN_IF_ERROR(status);
   if (zeroed) {

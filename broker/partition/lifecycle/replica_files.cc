@@ -99,7 +99,8 @@ absl::StatusOr<ReplicaFiles> OpenReplicaFiles(const storage::LogEnv& env,
                                               storage::LogObserver& observer) {
   ReplicaFiles found;
   const RaftGroupId group = opening.identity.group;
-  const storage::LogOptions options = LogOptionsOf(*opening.config);
+  storage::LogOptions options = LogOptionsOf(*opening.config);
+  options.range_bytes_min = opening.range_bytes_min;
   storage::HardStateStore store(env.kv);
   ASSIGN_OR_RETURN(const std::optional<LogIndex> stored_since, store.LoadSince(group));
   // The image is older than this broker's leave: what it promised as this replica is gone.

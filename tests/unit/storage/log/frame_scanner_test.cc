@@ -6,10 +6,10 @@
 namespace garam::storage {
 namespace {
 
-class FrameScannerTest : public ::testing::Test {
+class FrameScannerFileTest : public ::testing::Test {
  protected:
   // Batches and private frames of 31 to 400 bytes.
-  FrameScannerTest() {
+  FrameScannerFileTest() {
     for (size_t i = 0; i < 40; ++i) {
       const std::string payload(i * 37 % 340, static_cast<char>('A' + i));
       frames_.push_back(i % 3 == 0 ? EncodePrivateFrame(static_cast<uint8_t>(EntryKind::kNoop),
@@ -28,7 +28,7 @@ class FrameScannerTest : public ::testing::Test {
   Frame frame_;
 };
 
-TEST_F(FrameScannerTest, FindsEveryFrameWhereverTheWindowEnds) {
+TEST_F(FrameScannerFileTest, FindsEveryFrameWhereverTheWindowEnds) {
   for (size_t window = 1; window < 900; window += 7) {
     FrameScanner scanner(*file_, IoMode::kWait, 0, end_, window);
     for (size_t i = 0; i < frames_.size(); ++i) {
@@ -43,7 +43,7 @@ TEST_F(FrameScannerTest, FindsEveryFrameWhereverTheWindowEnds) {
   }
 }
 
-TEST_F(FrameScannerTest, ContinuesAfterAReadThatWouldHaveBlocked) {
+TEST_F(FrameScannerFileTest, ContinuesAfterAReadThatWouldHaveBlocked) {
   FrameScanner scanner(*file_, IoMode::kNoWait, 0, end_, 100);
   int blocked = 0;
   for (const Bytes& expected : frames_) {
@@ -57,7 +57,7 @@ TEST_F(FrameScannerTest, ContinuesAfterAReadThatWouldHaveBlocked) {
   EXPECT_GT(blocked, 0);
 }
 
-TEST_F(FrameScannerTest, AFrameThatTheFileEndsInIsBad) {
+TEST_F(FrameScannerFileTest, AFrameThatTheFileEndsInIsBad) {
   ASSERT_THAT(file_->Truncate(std::ssize(frames_[0]) + std::ssize(frames_[1]) - 1), IsOk());
   FrameScanner scanner(*file_, IoMode::kWait, std::ssize(frames_[0]), end_, 70);
   EXPECT_EQ(scanner.Peek(/*whole=*/false, &frame_).value(), FrameFound::kFrame);
