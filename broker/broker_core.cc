@@ -51,11 +51,12 @@ const MetricFamily kAppendSeconds{
      "Time from a leader's append to its commit, sampled for one append at a time per partition",
      "histogram_quantile(0.99, sum by (le) "
      "(rate(garam_raft_append_duration_seconds_bucket[5m])))"}};
-const MetricFamily kBackgroundRate{MetricKind::kGauge,
-                                   {"garam_background_rate_limit_bytes", "bytes",
-                                    "Bytes per second that copies, compaction, scrubbing and "
-                                    "deletion may move now. It falls while they delay producers",
-                                    "garam_background_rate_limit_bytes < 1e8"}};
+const MetricFamily kBackgroundRate{
+    MetricKind::kGauge,
+    {"garam_background_rate_limit_bytes", "bytes",
+     "Bytes per second that copies, compaction, scrubbing and "
+     "deletion may move now. Beside producers, it is at most about twice what they use",
+     "min(garam_background_rate_limit_bytes)"}};
 const MetricFamily kDiskFree{
     MetricKind::kGauge,
     {"garam_disk_free_bytes", "bytes", "Usable free space on the disk of the data directory",

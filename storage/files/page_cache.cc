@@ -72,10 +72,14 @@ CacheVersionTracker::Reading::~Reading() {
   if (BlocksReadByThisThread() != blocks_before_) tracker_.Advance();
 }
 
-CacheVersionTracker::Modifying::Modifying(CacheVersionTracker& tracker) : tracker_(tracker) {
+CacheVersionTracker::Modifying::Modifying(CacheVersionTracker& tracker, int64_t position)
+    : tracker_(tracker) {
   // This call is about to replace the modification time. The check would slow down frequent writes.
   constexpr int64_t kCheckAfterNs = 100'000'000;
-  if (WallNanos() - tracker_.modified_until_ns_ > kCheckAfterNs) tracker_.CheckForOtherWriter();
+  if (WallNanos() - tracker_.modified_until_ns_ > kCheckAfterNs) {
+    tracker_.CheckForOtherWriter();
+    if (position % int64_t{kPageBytes} != 0) tracker_.IsCached(position - 1, 1);
+  }
   ++tracker_.modifying_;
 }
 

@@ -29,7 +29,9 @@ class CacheVersionTracker {
   // Surrounds a call that sets the file's modification time.
   class Modifying {
    public:
-    explicit Modifying(CacheVersionTracker& tracker);
+    // A write that begins at `position` makes the kernel read the start of that page, if it is
+    // missing.
+    explicit Modifying(CacheVersionTracker& tracker, int64_t position = 0);
     ~Modifying();
     Modifying(const Modifying&) = delete;
     Modifying& operator=(const Modifying&) = delete;

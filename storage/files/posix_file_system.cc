@@ -93,7 +93,7 @@ class PosixFile final : public File {
   }
 
   absl::Status Write(int64_t position, std::span<const std::string_view> pieces) override {
-    const CacheVersionTracker::Modifying modifying(cache_);
+    const CacheVersionTracker::Modifying modifying(cache_, position);
     std::vector<iovec> vectors;
     vectors.reserve(pieces.size());
     for (std::string_view piece : pieces) {

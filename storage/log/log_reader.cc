@@ -301,6 +301,7 @@ absl::Status LogReader::ReadSegment(const ReadPlan& plan, const SegmentView& vie
     result.stopped = {view.header.base_index, *view.start};
     absl::Status verified = VerifyBatches(plan, view, *file, mode, result.stopped.at, result.range);
     if (!result.range || (!verified.ok() && !IsDamaged(verified))) return verified;
+    result.range->cache_version = file->CacheVersion();
     result.is_uncached = !file->IsCached(result.range->end.position - 1, 1);
     return absl::OkStatus();
   }

@@ -137,6 +137,16 @@ TEST_F(LogRangeTest, ADamagedBatchIsReportedAndIsInNoRange) {
     Flip(10, byte);
   }
   EXPECT_EQ(observer_.damages, 1);
+  EXPECT_FALSE(log_->OffersRange(Offset(0), kEnd, kAll));
+}
+
+TEST_F(LogRangeTest, ARangeThatWasJustVerifiedHasItsCacheVersion) {
+  Fill();
+  clock_.Advance(VerifiedRanges::kLifetime);
+  const SegmentRange range = RangeFrom(0);
+  ASSERT_TRUE(range.cache_version.has_value());
+  Flip(10, 100);
+  EXPECT_NE(range.file->GetIfOpen()->CacheVersion(), range.cache_version);
 }
 
 TEST_F(LogRangeTest, AReadThatATruncationOvertakesIsEmpty) {
