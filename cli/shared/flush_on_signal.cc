@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <cstdlib>
+#include <thread>
 #include <utility>
 
 namespace garam::cli {
@@ -10,6 +11,8 @@ namespace {
 
 // Shorter than the grace period that container runtimes allow before SIGKILL.
 constexpr std::chrono::seconds kFinalFlushTimeout{5};
+// The last output blocks if its reader has stopped.
+constexpr std::chrono::seconds kFinalOutputTimeout{1};
 
 }  // namespace
 
@@ -17,7 +20,12 @@ FlushOnSignal::FlushOnSignal(std::function<void(size_t lost)> end)
     : signal_([this, end = std::move(end)](int exit_code) {
         is_ending_ = true;
         producer::Producer* const producer = producer_;
-        end(producer == nullptr ? 0 : producer->Flush(kFinalFlushTimeout));
+        const size_t lost = producer == nullptr ? 0 : producer->Flush(kFinalFlushTimeout);
+        std::thread([exit_code] {
+          std::this_thread::sleep_for(kFinalOutputTimeout);
+          std::_Exit(exit_code);
+        }).detach();
+        end(lost);
         std::_Exit(exit_code);
       }) {}
 

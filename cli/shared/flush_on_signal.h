@@ -16,7 +16,7 @@ namespace garam::cli {
 class FlushOnSignal {
  public:
   // Construct it before any thread starts, like StopSignal. `end` is called with the number of
-  // undelivered records just before the process exits.
+  // undelivered records just before the process exits, which waits up to 1 s for it.
   explicit FlushOnSignal(std::function<void(size_t lost)> end);
 
   // The producer must outlive this object.

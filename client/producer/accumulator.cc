@@ -90,6 +90,7 @@ absl::Status Accumulator::Check(const EncodedRecord& record) const {
 std::optional<int32_t> Accumulator::Append(const EncodedRecord& record, int32_t partition,
                                            MonoTime now) {
   ++pending_;
+  ++unacknowledged_;
   used_bytes_ += MemoryOf(record);
   if (const absl::Status status = Check(record); !status.ok()) {
     Reject(record, status);
@@ -108,8 +109,8 @@ std::optional<int32_t> Accumulator::Assign(const EncodedRecord& record, int32_t 
   }
   // With acks=0, the broker would not report this error.
   if (settings_.acks == 0 && settings_.compression.codec == Compression::kNone &&
-      Batch::SizeWithOnly(record) > topic_limit_bytes_) {
-    Reject(record, BatchTooLarge(Batch::SizeWithOnly(record), topic_limit_bytes_));
+      topic_limit_bytes_ && Batch::SizeWithOnly(record) > *topic_limit_bytes_) {
+    Reject(record, BatchTooLarge(Batch::SizeWithOnly(record), *topic_limit_bytes_));
     return std::nullopt;
   }
   if (partition < 0) {
@@ -148,9 +149,7 @@ std::list<QueuedBatch> Accumulator::TakeFinished() {
 void Accumulator::Release(const std::list<QueuedBatch>& finished) {
   for (const QueuedBatch& batch : finished) {
     pending_ -= batch.records.count();
-    for (size_t i = 0; i < batch.records.count(); ++i) {
-      used_bytes_ -= MemoryOf(batch.records.record(i));
-    }
+    used_bytes_ -= batch.records.ContentsBytes() + batch.records.count() * kRecordOverheadBytes;
   }
 }
 
@@ -171,14 +170,15 @@ absl::Status Accumulator::ExpiredError(const absl::Status& last_error) const {
 }
 
 void Accumulator::Expire(MonoTime now) {
-  if (pending_ > 0) ExpireUpTo(now - settings_.delivery_timeout);
-}
-
-void Accumulator::ExpireAll() { ExpireUpTo(MonoTime::max()); }
-
-void Accumulator::ExpireUpTo(MonoTime created_max) {
+  if (pending_ == 0) return;
+  const MonoTime created_max = now - settings_.delivery_timeout;
   FailUnassigned(ExpiredError(metadata_error_), created_max);
   for (PartitionQueue& queue : partitions_) ExpireUpTo(created_max, queue);
+}
+
+void Accumulator::ExpirePartition(int32_t partition) {
+  if (partition < 0 || partition >= std::ssize(partitions_)) return;
+  ExpireUpTo(MonoTime::max(), partitions_[static_cast<size_t>(partition)]);
 }
 
 void Accumulator::ExpireUpTo(MonoTime created_max, PartitionQueue& queue) {
@@ -247,6 +247,20 @@ Accumulator::Request Accumulator::TakeRequest(int32_t broker, MonoTime now) {
   return request;
 }
 
+int16_t Accumulator::AcksOfNewestRequest(int32_t broker) const {
+  if (settings_.acks != 0) return settings_.acks;
+  const std::deque<Request>& in_flight = brokers_.at(broker).in_flight;
+  // Requests end in order, so one behind a request that awaits its response needs a response too.
+  if (!topic_limit_bytes_ || in_flight.size() > 1) return 1;
+  const size_t bytes_max = settings_.compression.codec == Compression::kNone
+                               ? *topic_limit_bytes_
+                               : BatchBytesWithin(*topic_limit_bytes_);
+  for (const QueuedBatch* const batch : in_flight.back()) {
+    if (batch->records.size_bytes() > bytes_max) return 1;
+  }
+  return 0;
+}
+
 bool Accumulator::OnResponse(int32_t broker, const kafka::ProduceResponse& response, MonoTime now) {
   for (const auto& node : response.node_endpoints) {
     brokers_[node.node_id].address = {node.host, static_cast<uint16_t>(node.port)};
@@ -267,7 +281,8 @@ bool Accumulator::OnResponse(int32_t broker, const kafka::ProduceResponse& respo
     const absl::Status status = result->error_code == ErrorCode::kTopicAuthorizationFailed
                                     ? client::TopicAuthorizationError(settings_.topic)
                                     : client::ErrorOf(*result);
-    has_changed |= OnResult(broker, *batch, status, result->base_offset, now);
+    const int64_t base_offset = settings_.acks == 0 ? -1 : result->base_offset;
+    has_changed |= OnResult(broker, *batch, status, base_offset, now);
   }
   from.in_flight.pop_front();
   return has_changed;
@@ -301,6 +316,7 @@ bool Accumulator::OnResult(int32_t broker, QueuedBatch& batch, const absl::Statu
                            int64_t base_offset, MonoTime now) {
   PartitionQueue& queue = partitions_[static_cast<size_t>(batch.partition)];
   queue.OnResult(batch, status, base_offset, now);
+  if (batch.status.ok()) unacknowledged_ -= batch.records.count();
   if (queue.needs_producer_id()) producer_id_schedule_.Hasten();
   if (status.ok()) return queue.leader() != broker || queue.needs_producer_id();
   if (kafka::IsRetriable(CodeOf(status))) metadata_schedule_.Hasten();
@@ -313,7 +329,7 @@ bool Accumulator::OnResult(int32_t broker, QueuedBatch& batch, const absl::Statu
 
 void Accumulator::SetTopicLimit(size_t bytes) {
   topic_limit_bytes_ = bytes;
-  for (PartitionQueue& queue : partitions_) queue.LimitBatchBytes(BatchBytesWithin(bytes));
+  for (PartitionQueue& queue : partitions_) queue.SetAcceptedBytes(BatchBytesWithin(bytes));
 }
 
 void Accumulator::OnMetadata(const absl::StatusOr<kafka::MetadataResponse>& metadata,
@@ -346,7 +362,7 @@ bool Accumulator::UpdateLeaders(const kafka::MetadataResponse::MetadataResponseT
   while (std::ssize(partitions_) < partition_count_) {
     const auto index = static_cast<int32_t>(partitions_.size());
     PartitionQueue& queue = partitions_.emplace_back(settings_, index, finished_);
-    queue.LimitBatchBytes(BatchBytesWithin(topic_limit_bytes_));
+    if (topic_limit_bytes_) queue.SetAcceptedBytes(BatchBytesWithin(*topic_limit_bytes_));
     if (producer_.id >= 0) queue.SetProducerId(producer_.id, producer_.epoch);
   }
   for (int32_t gone = partition_count_; gone < std::ssize(partitions_); ++gone) {

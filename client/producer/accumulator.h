@@ -42,14 +42,16 @@ class Accumulator {
   // leader, whose ReadyAt may have changed.
   std::optional<int32_t> Append(const EncodedRecord& record, int32_t partition, MonoTime now);
   bool has_finished() const { return !finished_.empty(); }
-  // The records count as pending, and use their memory, until they are passed to Release.
+  // The records count as pending, and against buffer.memory, until they are passed to Release.
   std::list<QueuedBatch> TakeFinished();
   void Release(const std::list<QueuedBatch>& finished);
   size_t pending() const { return pending_; }
+  // The records since the start that have failed, or have no result yet.
+  size_t unacknowledged() const { return unacknowledged_; }
   // Fails the records that are not in flight and have exceeded the delivery timeout.
   void Expire(MonoTime now);
-  // The same for all records that are not in flight.
-  void ExpireAll();
+  // The same for the partition's records of any age.
+  void ExpirePartition(int32_t partition);
   // Fails all records that are not acknowledged, including future ones.
   void Fail(const absl::Status& status);
   const absl::Status& failure() const { return failure_; }
@@ -64,9 +66,12 @@ class Accumulator {
   // Call it when a request is due. The batches are valid until the request ends with one of the
   // next three calls. The first two apply to the broker's oldest request.
   Request TakeRequest(int32_t broker, MonoTime now);
+  // The acks of the broker's newest request. It is 1 instead of 0 if a batch may be too large: the
+  // broker would close the connection, and the valid batches behind that one would be lost.
+  int16_t AcksOfNewestRequest(int32_t broker) const;
   // Returns whether the requests to other brokers, or the schedules, may have changed.
   bool OnResponse(int32_t broker, const kafka::ProduceResponse& response, MonoTime now);
-  // For acks=0, which has no response. Returns the same.
+  // For a request with acks=0, which has no response. Returns the same.
   bool OnWritten(int32_t broker, MonoTime now);
   // The connection has broken, or could not be made.
   void OnDisconnected(int32_t broker, const absl::Status& status, MonoTime now);
@@ -115,7 +120,6 @@ class Accumulator {
   void Reject(const EncodedRecord& record, const absl::Status& status);
   void FailWaiting(const absl::Status& status);
   void FailUnassigned(const absl::Status& status, MonoTime created_max = MonoTime::max());
-  void ExpireUpTo(MonoTime created_max);
   void ExpireUpTo(MonoTime created_max, PartitionQueue& queue);
   absl::Status ExpiredError(const absl::Status& last_error) const;
   absl::Status NoPartitionError(int32_t partition) const;
@@ -136,10 +140,11 @@ class Accumulator {
   std::deque<PartitionQueue> partitions_;
   int32_t partition_count_ = 0;
   Uuid topic_id_;
-  size_t topic_limit_bytes_ = SIZE_MAX;
+  std::optional<size_t> topic_limit_bytes_;
   std::map<int32_t, Broker> brokers_;
   ProducerStamp producer_;
   size_t pending_ = 0;
+  size_t unacknowledged_ = 0;
   size_t used_bytes_ = 0;
   bool is_in_transaction_ = false;
   std::optional<MonoTime> topic_missing_since_;

@@ -76,6 +76,12 @@ EncodedRecord Batch::record(size_t index) const {
   return {entry.info, std::string_view(bytes_).substr(entry.contents_at, entry.contents_bytes)};
 }
 
+size_t Batch::ContentsBytes() const {
+  size_t bytes = 0;
+  for (const Entry& entry : entries_) bytes += entry.contents_bytes;
+  return bytes;
+}
+
 Bytes Batch::Encode(const ProducerStamp& producer, bool is_transactional,
                     const Packing& compression) {
   std::string header(kHeaderBytes, '\0');

@@ -53,6 +53,10 @@ class Batch {
   size_t size_bytes() const { return bytes_.size(); }  // Before compression.
   // Valid until the next Append.
   EncodedRecord record(size_t index) const;
+  const RecordInfo& info(size_t index) const { return entries_[index].info; }
+  size_t ContentsBytes() const;  // Of all records.
+  // Afterwards, only count, info and ContentsBytes may be called.
+  void FreeBytes() { std::string().swap(bytes_); }
 
   // The batch as a Produce request carries it. It must have a record. The result is valid until the
   // batch is changed or destroyed.

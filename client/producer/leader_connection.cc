@@ -75,11 +75,11 @@ absl::Status LeaderConnection::ChooseVersion(MonoTime deadline) {
                             "The node does not support PRODUCE");
 }
 
-absl::Status LeaderConnection::Send(std::span<QueuedBatch* const> batches) {
+absl::Status LeaderConnection::Send(std::span<QueuedBatch* const> batches, int16_t acks) {
   const client::ClientSettings& client = settings_.client;
   kafka::ProduceRequest request;
   if (settings_.is_transactional()) request.transactional_id = settings_.transactional_id;
-  request.acks = settings_.acks;
+  request.acks = acks;
   request.timeout_ms = static_cast<int32_t>(client.request_timeout.count());
   auto& topic = request.topic_data.emplace_back();
   topic.name = settings_.topic;
@@ -94,7 +94,7 @@ absl::Status LeaderConnection::Send(std::span<QueuedBatch* const> batches) {
       kafka::EncodeRequest(request, version_, static_cast<int32_t>(sent_++), client.client_id));
   const MonoTime begin = std::max(silent_since_, MonoTime::clock::now());
   if (in_flight_ == 0) silent_since_ = begin;
-  if (settings_.acks != 0) ++in_flight_;
+  if (acks != 0) ++in_flight_;
   return connection_->Send(frame, begin + client.request_timeout);
 }
 

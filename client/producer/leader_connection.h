@@ -30,7 +30,8 @@ class LeaderConnection {
 
   // Connects, or else logs in again. No request may be in flight.
   absl::Status Prepare(const client::Endpoint& broker);
-  absl::Status Send(std::span<QueuedBatch* const> batches);
+  // `acks` may be 0 only if no request is in flight.
+  absl::Status Send(std::span<QueuedBatch* const> batches, int16_t acks);
   // The response to the oldest request. Returns nothing at `until`, or when `wake` is set, which it
   // then clears. It closes a connection that has been idle for connections.max.idle.ms.
   absl::StatusOr<std::optional<kafka::ProduceResponse>> Receive(MonoTime until,

@@ -52,11 +52,15 @@ std::optional<size_t> PartitionQueue::NextIndex() const {
   if (leader_ < 0 || needs_producer_id()) return std::nullopt;
   if (settings_.is_transactional() && !is_in_transaction_) return std::nullopt;
   if (in_flight_ > 0 && (!is_pipelining_ || in_flight_to_ != leader_)) return std::nullopt;
+  // The size before compression does not tell whether a batch is larger than an acknowledged one.
+  const size_t safe_bytes = knows_limit_ || settings_.compression.codec == Compression::kNone
+                                ? acknowledged_bytes_max_
+                                : 0;
   size_t index = 0;
   for (const QueuedBatch& batch : batches_) {
     if (batch.state == State::kWaiting) return index;
     const bool may_be_split = batch.state == State::kInFlight && batch.records.count() > 1 &&
-                              batch.records.size_bytes() > acknowledged_bytes_max_;
+                              batch.records.size_bytes() > safe_bytes;
     if (may_be_split && !settings_.is_idempotent) break;
     if (++index == settings_.in_flight_max) break;
   }
@@ -172,6 +176,7 @@ void PartitionQueue::FailWaiting(const absl::Status& status, MonoTime created_ma
 
 void PartitionQueue::MoveFinished() {
   while (!batches_.empty() && batches_.front().state == State::kFinished) {
+    batches_.front().records.FreeBytes();
     finished_.splice(finished_.end(), batches_, batches_.begin());
   }
 }

@@ -13,11 +13,13 @@
 //   new epoch (KIP-360). In a transaction, the batch fails instead.
 //
 // Without idempotence, a broker accepts the batches behind one that it rejects as too large. So
-// nothing is sent behind a batch that is larger than all acknowledged ones.
+// nothing is sent behind a batch that is larger than all acknowledged ones, or behind a compressed
+// one while the topic's limit is unknown.
 //
 // Threads:   one at a time. Pure.
-// Ownership: the queue moves finished batches to `finished`, in order. That list and the settings
-//            must outlive it. It neither changes nor moves a batch that is in flight.
+// Ownership: the queue frees the bytes of finished batches and moves them to `finished`, in order.
+//            That list and the settings must outlive it. It neither changes nor moves a batch that
+//            is in flight.
 #pragma once
 
 #include <algorithm>
@@ -58,8 +60,11 @@ class PartitionQueue {
   size_t size() const { return batches_.size(); }
   // Returns whether the record began a batch.
   bool Append(const EncodedRecord& record, MonoTime now);
-  // Also applies to the batches that have not been sent.
-  void LimitBatchBytes(size_t bytes) { batch_bytes_max_ = std::min(batch_bytes_max_, bytes); }
+  // The topic accepts every batch of this size. Also applies to the batches that are not sent yet.
+  void SetAcceptedBytes(size_t bytes) {
+    knows_limit_ = true;
+    LimitBatchBytes(bytes);
+  }
 
   // Both are -1 while they are unknown.
   int32_t leader() const { return leader_; }
@@ -91,6 +96,7 @@ class PartitionQueue {
  private:
   using Position = std::list<QueuedBatch>::iterator;
 
+  void LimitBatchBytes(size_t bytes) { batch_bytes_max_ = std::min(batch_bytes_max_, bytes); }
   // The index of the batch that may be sent next, apart from the backoff.
   std::optional<size_t> NextIndex() const;
   bool MustSplit(const QueuedBatch& batch) const;
@@ -107,6 +113,7 @@ class PartitionQueue {
   std::list<QueuedBatch> batches_;     // The oldest is not finished.
   size_t batch_bytes_max_;             // Lowered when the broker rejects a batch as too large.
   size_t acknowledged_bytes_max_ = 0;  // The largest batch since such a rejection.
+  bool knows_limit_ = false;
   absl::Status last_error_;
   int32_t leader_ = -1;
   int32_t leader_epoch_ = -1;

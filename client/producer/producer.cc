@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <atomic>
 #include <condition_variable>
 #include <map>
 #include <random>
@@ -80,6 +81,7 @@ class ThreadedProducer final : public Producer {
   // What a leader's thread does next: send `request`, or connect to `address`, or else wait.
   struct Step {
     Accumulator::Request request{};
+    int16_t acks = 0;
     std::optional<client::Endpoint> address{};
     MonoTime wait_until = MonoTime::max();
   };
@@ -136,6 +138,7 @@ class ThreadedProducer final : public Producer {
   std::vector<std::string> warnings_ ABSL_GUARDED_BY(mutex_);  // Not reported yet, and distinct.
   std::map<std::string, MonoTime, std::less<>> warned_ ABSL_GUARDED_BY(mutex_);
   bool is_closing_ ABSL_GUARDED_BY(mutex_) = false;
+  std::atomic<size_t> reported_failures_ = 0;
 
   RejectionWatch rejections_;
   std::thread control_thread_;
@@ -180,15 +183,19 @@ RejectionWatch::Options ThreadedProducer::WatchOptions() {
   client::ClientSettings brief = settings_.client;
   brief.request_timeout = brief.api_timeout = kRejectionSearchTimeout;
   const auto client = std::make_shared<client::Client>(brief, network_, [](std::string_view) {});
-  return {
-      .has_records =
-          [this] {
-            const MutexLock lock(mutex_);
-            return accumulator_.pending() > 0;
-          },
-      .find = [this,
-               client] { return FindRejections(*client, settings_.topic, settings_.acks == -1); },
-      .warn = [this](std::string_view line) { Warn(line); }};
+  return {.has_records =
+              [this] {
+                const MutexLock lock(mutex_);
+                return accumulator_.pending() > 0;
+              },
+          .find =
+              [this, client, checks_in_sync = settings_.acks == -1]() mutable {
+                absl::StatusOr<Rejections> found =
+                    FindRejections(*client, settings_.topic, checks_in_sync);
+                if (found.ok() && found->is_config_denied) checks_in_sync = false;
+                return found;
+              },
+          .warn = [this](std::string_view line) { Warn(line); }};
 }
 
 void ThreadedProducer::Send(const client::Record& record) {
@@ -220,11 +227,14 @@ size_t ThreadedProducer::Flush(Millis timeout) {
     if (released_.wait_until(lock.native(), deadline) != std::cv_status::timeout) continue;
     if (has_timeout) break;
     deadline = Now() + kFlushStep;
-    if (may_give_up_ && rejections_.is_persistent()) accumulator_.ExpireAll();
+    if (!may_give_up_) continue;
+    for (const int32_t partition : rejections_.PersistentPartitions()) {
+      accumulator_.ExpirePartition(partition);
+    }
     WakeReporter();
   }
   --flushes_;
-  return accumulator_.pending() + blocked_sends_;
+  return accumulator_.unacknowledged() + blocked_sends_ - reported_failures_;
 }
 
 absl::Status ThreadedProducer::BeginTransaction() {
@@ -279,7 +289,10 @@ std::optional<ThreadedProducer::Step> ThreadedProducer::NextStep(
   const MonoTime ready_at = accumulator_.ReadyAt(broker, flushes_ + blocked_sends_ == 0);
   leaders_.at(broker).is_waiting = ready_at > now && accumulator_.HasRoomInFlight(broker);
   if (ready_at > now) return Step{.wait_until = ready_at};
-  if (connection.CanSend(now)) return Step{.request = accumulator_.TakeRequest(broker, now)};
+  if (connection.CanSend(now)) {
+    Accumulator::Request request = accumulator_.TakeRequest(broker, now);
+    return Step{.request = std::move(request), .acks = accumulator_.AcksOfNewestRequest(broker)};
+  }
   if (connection.has_requests_in_flight()) return Step{};  // A login must wait for the responses.
   return Step{.address = accumulator_.AddressOf(broker)};
 }
@@ -292,8 +305,8 @@ absl::Status ThreadedProducer::Run(int32_t broker, const Step& step, LeaderConne
     ASSIGN_OR_RETURN(response, connection.Receive(step.wait_until, wake));
     if (!response) return absl::OkStatus();
   } else {
-    RETURN_IF_ERROR(connection.Send(step.request));
-    if (settings_.acks != 0) return absl::OkStatus();
+    RETURN_IF_ERROR(connection.Send(step.request, step.acks));
+    if (step.acks != 0) return absl::OkStatus();
   }
   if (!response || HasAcknowledgement(*response)) rejections_.OnAcknowledged();
   MutexLock lock(mutex_);
@@ -443,12 +456,13 @@ void ThreadedProducer::ReportBatch(const QueuedBatch& batch, MonoTime now, bool 
   }
   delivery.status.Update(batch.status);
   for (size_t i = 0; i < batch.records.count(); ++i) {
-    const RecordInfo info = batch.records.record(i).info;
+    const RecordInfo& info = batch.records.info(i);
     delivery.key_bytes = SizeOf(info.key_bytes);
     delivery.value_bytes = SizeOf(info.value_bytes);
     if (batch.base_offset >= 0) delivery.offset = batch.base_offset + static_cast<int64_t>(i);
     delivery.sent = info.sent.mono;
     delivery.has_more = has_more || i + 1 < batch.records.count();
+    if (!delivery.status.ok()) ++reported_failures_;
     events_.delivered(delivery);
   }
 }

@@ -50,10 +50,10 @@ class Producer {
   // Copies the record, and blocks while the buffer is full. Events::delivered reports the result.
   virtual void Send(const client::Record& record) = 0;
   // Sends all buffered records and waits until each is delivered or has failed, or until `timeout`
-  // has passed. Returns the number of records that are still pending.
+  // has passed. Returns the number of records that are neither acknowledged nor reported as failed.
   //
-  // Without a timeout, the records fail if NOT_ENOUGH_REPLICAS persists for some seconds, unless
-  // `retries` or delivery.timeout.ms is set.
+  // Without a timeout, a partition's records fail if its NOT_ENOUGH_REPLICAS persists for some
+  // seconds, unless `retries` or delivery.timeout.ms is set.
   virtual size_t Flush(std::chrono::milliseconds timeout = std::chrono::milliseconds::max()) = 0;
 
   // These need a transactional.id. Such a producer must begin a transaction before it sends. If a

@@ -39,7 +39,7 @@ std::string FirstRejection(const Rejections& rejections) {
 }  // namespace
 
 absl::StatusOr<Rejections> FindRejections(client::Client& client, const std::string& topic,
-                                          bool needs_all_acks) {
+                                          bool checks_in_sync) {
   const std::vector<std::string> names = {topic};
   ASSIGN_OR_RETURN(const kafka::MetadataResponse metadata, client.Metadata(&names));
   ASSIGN_OR_RETURN(const client::ReadOnlyState read_only, client::DescribeReadOnly(client, names));
@@ -48,10 +48,14 @@ absl::StatusOr<Rejections> FindRejections(client::Client& client, const std::str
     return each.isr_nodes.size() < each.replica_nodes.size();
   });
   int64_t required = 1;
-  if (needs_all_acks && is_short) {
-    ASSIGN_OR_RETURN(required, MinInSyncReplicas(client, topic));
-  }
   Rejections rejections;
+  if (checks_in_sync && is_short) {
+    const absl::StatusOr<int64_t> count = MinInSyncReplicas(client, topic);
+    rejections.is_config_denied =
+        client::CodeOf(count.status()) == kafka::ErrorCode::kTopicAuthorizationFailed;
+    if (!count.ok() && !rejections.is_config_denied) return count.status();
+    required = count.value_or(required);
+  }
   for (const auto& partition : partitions) {
     const client::TopicPartition name{topic, partition.partition_index};
     const int64_t in_sync = std::ssize(partition.isr_nodes);
@@ -90,9 +94,13 @@ absl::Status RejectionWatch::ErrorOf(int32_t partition) const {
   return error == found_.errors.end() ? absl::OkStatus() : error->second;
 }
 
-bool RejectionWatch::is_persistent() const {
+std::vector<int32_t> RejectionWatch::PersistentPartitions() const {
   const MutexLock lock(mutex_);
-  return rejected_checks_ >= kPersistentRejectionChecks && !has_progress_;
+  std::vector<int32_t> partitions;
+  for (const auto& [partition, checks] : rejected_checks_) {
+    if (checks >= kPersistentRejectionChecks && !has_progress_) partitions.push_back(partition);
+  }
+  return partitions;
 }
 
 void RejectionWatch::Run() {
@@ -109,7 +117,7 @@ void RejectionWatch::Check() {
   waiting_checks_ = options_.has_records() ? waiting_checks_ + 1 : 0;
   MutexLock lock(mutex_);
   const bool is_stalled = !has_progress_.exchange(false) && waiting_checks_ > 0;
-  if (!is_stalled) rejected_checks_ = 0;
+  if (!is_stalled) rejected_checks_.clear();
   if (waiting_checks_ == 0) found_ = {};
   if (waiting_checks_ == 0 || (!is_stalled && waiting_checks_ % kChecksPerBusySearch != 0)) return;
   lock.Unlock();
@@ -117,8 +125,12 @@ void RejectionWatch::Check() {
   Rejections rejections = options_.find().value_or(Rejections());
   const std::string warning = FirstRejection(rejections);
   lock.Lock();
-  const bool is_rejected = is_stalled && !warning.empty() && !rejections.has_leaderless;
-  rejected_checks_ = is_rejected ? rejected_checks_ + 1 : 0;
+  std::map<int32_t, int> earlier = std::exchange(rejected_checks_, {});
+  if (is_stalled && !rejections.has_leaderless) {
+    for (const auto& [partition, error] : rejections.errors) {
+      rejected_checks_[partition] = earlier[partition] + 1;
+    }
+  }
   const bool is_new = !warning.empty() && warning != FirstRejection(found_);
   found_ = std::move(rejections);
   lock.Unlock();

@@ -11,6 +11,7 @@
 #include <string>
 #include <string_view>
 #include <thread>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "client/core/client.h"
@@ -21,13 +22,14 @@ namespace garam::producer {
 struct Rejections {
   // The partitions that reject writes, each with NOT_ENOUGH_REPLICAS and its cause.
   std::map<int32_t, absl::Status> errors{};
-  bool has_leaderless = false;  // Records may also be waiting for an election.
+  bool has_leaderless = false;    // Records may also be waiting for an election.
+  bool is_config_denied = false;  // The user may not read min.insync.replicas.
 };
 
-// min.insync.replicas applies only if `needs_all_acks`.
+// Reads min.insync.replicas only if `checks_in_sync`, which is for acks=all.
 // Threads and errors are those of Client.
 absl::StatusOr<Rejections> FindRejections(client::Client& client, const std::string& topic,
-                                          bool needs_all_acks);
+                                          bool checks_in_sync);
 
 // Calls FindRejections while a producer's records are waiting.
 //
@@ -48,8 +50,8 @@ class RejectionWatch {
 
   // The error of the partition, or of any partition if it is negative. OK if there is none.
   absl::Status ErrorOf(int32_t partition) const;
-  // Whether no record has been acknowledged for some seconds, and rejections are the known cause.
-  bool is_persistent() const;
+  // The partitions that have rejected writes for some seconds in which no record was acknowledged.
+  std::vector<int32_t> PersistentPartitions() const;
 
  private:
   void Run();
@@ -62,8 +64,8 @@ class RejectionWatch {
   std::condition_variable stop_;
   bool is_stopped_ ABSL_GUARDED_BY(mutex_) = false;
   Rejections found_ ABSL_GUARDED_BY(mutex_);
-  // Consecutive checks that found rejections and no progress.
-  int rejected_checks_ ABSL_GUARDED_BY(mutex_) = 0;
+  // By partition, the consecutive checks that found its rejection and no progress.
+  std::map<int32_t, int> rejected_checks_ ABSL_GUARDED_BY(mutex_);
   std::thread thread_;
 };
 

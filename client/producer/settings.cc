@@ -151,8 +151,11 @@ void ReadTimes(PropertyReader& reader, Settings& settings) {
   if (settings.is_transactional()) delivery = std::min(delivery, settings.transaction_timeout);
   if (settings.linger >= delivery) settings.linger = delivery / 2;
   // A batch does not expire while it is in flight. If its leader is paused, it needs time for an
-  // attempt at the next one.
-  const Duration attempt = settings.retries > 0 ? delivery / 2 : delivery;
+  // attempt at the next one. Without idempotence, that attempt may duplicate records, so it comes
+  // no earlier than the user has asked.
+  const bool retries_early =
+      settings.retries > 0 && (settings.is_idempotent || !reader.Has("request.timeout.ms"));
+  const Duration attempt = retries_early ? delivery / 2 : delivery;
   client.request_timeout = std::min(client.request_timeout, std::chrono::ceil<Millis>(attempt));
 }
 
@@ -235,8 +238,8 @@ absl::StatusOr<Settings> ReadSettings(const client::Properties& properties, std:
   ASSIGN_OR_RETURN(settings.client, client::SettingsOf(properties, network));
   ReadLimits(reader, settings);
   ReadBackoffs(reader, settings);
-  ReadTimes(reader, settings);
   ReadGuarantees(reader, settings);
+  ReadTimes(reader, settings);
   ReadCompression(reader, settings);
   ReadPartitioning(reader, settings);
   RETURN_IF_ERROR(reader.status());

@@ -6,6 +6,7 @@
 #include <csignal>
 #include <istream>
 #include <memory>
+#include <ostream>
 #include <sstream>
 #include <utility>
 
@@ -66,13 +67,15 @@ class DeliveryReport {
       : session_(session), topic_(std::move(topic)) {}
 
   void Add(const producer::Delivery& delivery) {
-    const MutexLock lock(mutex_);
+    MutexLock lock(mutex_);
     if (!delivery.status.ok()) {
       if (++lost_ == 1) error_ = delivery.status;
     } else if (++written_ == 1) {
       first_ = delivery;
     }
+    lock.Unlock();
     if (!session_.wants_json()) return;
+    const MutexLock json(json_mutex_);
     if (delivery.status.ok()) {
       session_.Print(
           "", {{"topic", topic_}, {"partition", delivery.partition}, {"offset", delivery.offset}});
@@ -80,10 +83,16 @@ class DeliveryReport {
     if (!delivery.has_more) session_.invocation().out.flush();
   }
 
+  void Warn(std::string_view line) {
+    const MutexLock json(json_mutex_);
+    const MutexLock lock(mutex_);
+    session_.ShowWarning(line);
+  }
+
   // Prints the summary on the first call. `waiting` is the number of records that will never be
   // delivered. Returns the first delivery error, if any.
   absl::Status PrintSummary(size_t waiting) {
-    const MutexLock lock(mutex_);
+    MutexLock lock(mutex_);
     if (std::exchange(is_printed_, true)) return error_;
     lost_ += waiting;
     Invocation& invocation = session_.invocation();
@@ -92,15 +101,22 @@ class DeliveryReport {
           "Wrote {} to {}{}.\n", Counted(written_, "record"), topic_,
           written_ == 1 ? fmt::format(", partition {}, offset {}", first_.partition, first_.offset)
                         : "");
+      invocation.out.flush();
     }
+    // Unlike invocation.err, this stream does not wait for standard output to be flushed.
+    std::ostream err(invocation.err.rdbuf());
+    if (lost_ > 0) err << Counted(lost_, "record") << " not written.\n" << std::flush;
+    absl::Status error = error_;
+    lock.Unlock();
+    const MutexLock json(json_mutex_);
     invocation.out.flush();
-    if (lost_ > 0) invocation.err << Counted(lost_, "record") << " not written.\n";
-    return error_;
+    return error;
   }
 
  private:
   Session& session_;
   const std::string topic_;
+  Mutex json_mutex_;  // Held while JSON output may block. Lock it before mutex_.
   Mutex mutex_;
   size_t written_ ABSL_GUARDED_BY(mutex_) = 0;
   size_t lost_ ABSL_GUARDED_BY(mutex_) = 0;
@@ -227,7 +243,7 @@ absl::StatusOr<int> Produce(Session& session) {
   // The process exits right after this callback, so the error has no recipient.
   FlushOnSignal signal([&](size_t lost) { report.PrintSummary(lost).IgnoreError(); });
   producer::Producer::Events events;
-  events.warn = [&](std::string_view line) { session.ShowWarning(line); };
+  events.warn = [&](std::string_view line) { report.Warn(line); };
   events.delivered = [&](const producer::Delivery& delivery) { report.Add(delivery); };
   ASSIGN_OR_RETURN(
       producer, producer::Producer::Make(properties, topic, session.invocation().network, events));

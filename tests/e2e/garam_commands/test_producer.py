@@ -1,5 +1,6 @@
 """The producer of the commands, while brokers fail and sessions expire."""
 import json
+import random
 import signal
 import subprocess
 
@@ -83,6 +84,33 @@ def test_a_slow_reader_of_the_reports_does_not_stop_the_sending(healthy, tmp_pat
         eventually(lambda: len(stored(healthy, "unread", 0)) == count)
         assert len(producer.communicate(timeout=WAIT)[0].splitlines()) == count
     assert producer.returncode == 0
+
+
+def test_a_signal_ends_the_command_although_nobody_reads_the_reports(healthy, tmp_path):
+    count = 20_000
+    healthy.create_topic("stopped", 1)
+    (tmp_path / "input").write_text("x\n" * count)
+    (tmp_path / "config").write_text("")
+    with start_producer(healthy.bootstrap(), "stopped", tmp_path / "config", "--file", tmp_path / "input",
+                        stderr=subprocess.PIPE) as producer:
+        eventually(lambda: len(stored(healthy, "stopped", 0)) == count)
+        producer.terminate()
+        assert producer.wait(WAIT) == 128 + signal.SIGTERM
+        assert "not written" not in producer.stderr.read()
+
+
+def test_an_oversized_compressed_record_loses_no_other_without_acks(healthy, tmp_path):
+    healthy.create_topic("mixed", 1, configs={"max.message.bytes": "1000"})
+    valid = [str(number) for number in range(2000)]
+    oversized = random.Random(1).randbytes(3000).hex()
+    (tmp_path / "input").write_text("\n".join([*valid[:1000], oversized, *valid[1000:]]))
+    (tmp_path / "config").write_text("acks=0\ncompression.type=gzip\n")
+    with start_producer(healthy.bootstrap(), "mixed", tmp_path / "config", "--file", tmp_path / "input",
+                        stderr=subprocess.PIPE) as producer:
+        assert "1 record not written" in producer.communicate(timeout=WAIT)[1]
+    read = garam_tools.call("kafka-console-consumer", healthy.bootstrap(), "--topic", "mixed", "--partition", 0,
+                            "--offset", 0, "--max-messages", len(valid))
+    assert read.out.split() == valid
 
 
 def test_batches_fit_the_topics_limit_without_acks(healthy):

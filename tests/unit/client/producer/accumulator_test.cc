@@ -251,6 +251,58 @@ TEST_F(AccumulatorTest, WithoutIdempotenceNothingOvertakesABatchThatMayBeSplit) 
   EXPECT_THAT(Send(1), ElementsAre("0:-1/-1+2", "0:-1/-1+2"));
 }
 
+TEST_F(AccumulatorTest, WithoutAcksABatchThatMayBeTooLargeGetsAResponse) {
+  settings_.acks = 0;
+  settings_.is_idempotent = false;
+  settings_.compression = DefaultPacking(Compression::kLz4);
+  Start({1});
+  const auto acks_for = [this](size_t bytes) {
+    Append(0, 1, bytes);
+    accumulator_->TakeRequest(1, now_);
+    return accumulator_->AcksOfNewestRequest(1);
+  };
+  EXPECT_EQ(acks_for(100), 1) << "The limit is unknown";
+  Respond(1);
+  accumulator_->SetTopicLimit(1000);
+  EXPECT_EQ(acks_for(900), 1) << "Compression may add bytes";
+  EXPECT_EQ(acks_for(100), 1) << "An earlier request awaits its response";
+  Respond(1, ErrorCode::kMessageTooLarge);
+  Respond(1);
+  EXPECT_EQ(acks_for(100), 0);
+  EXPECT_THAT(Finished(),
+              ElementsAre(ErrorCode::kNone, ErrorCode::kMessageTooLarge, ErrorCode::kNone));
+}
+
+TEST_F(AccumulatorTest, WithoutIdempotenceCompressedBatchesArePipelinedOnlyBelowAKnownLimit) {
+  settings_.is_idempotent = false;
+  settings_.compression = DefaultPacking(Compression::kLz4);
+  Start({1});
+  WarmUp();
+  Append(0, 7);
+  EXPECT_EQ(Send(1).size(), 1U);
+  accumulator_->SetTopicLimit(1000);
+  EXPECT_EQ(Send(1).size(), 2U);
+}
+
+TEST_F(AccumulatorTest, AnAcknowledgedBatchIsCountedAndFreedBeforeItIsReported) {
+  Start({1});
+  Append(0, 3);
+  Send(1);
+  Respond(1);
+  EXPECT_EQ(accumulator_->pending(), 3U);
+  EXPECT_EQ(accumulator_->unacknowledged(), 1U);
+  EXPECT_EQ(accumulator_->TakeFinished().front().records.size_bytes(), 0U);
+}
+
+TEST_F(AccumulatorTest, ExpiringAPartitionKeepsTheRecordsOfOthers) {
+  Start({1, 1});
+  Append(0, 3);
+  Append(1, 1);
+  for (const int32_t partition : {1, 2}) accumulator_->ExpirePartition(partition);
+  EXPECT_THAT(Finished(), ElementsAre(ErrorCode::kRequestTimedOut));
+  EXPECT_THAT(Send(1), ElementsAre("0:0/0+2"));
+}
+
 TEST_F(AccumulatorTest, WithoutRetriesOnlyALostRequestFails) {
   settings_.is_idempotent = false;
   settings_.retries = 0;
@@ -476,7 +528,7 @@ class RandomFaultsTest : public AccumulatorTest {
     const std::list<QueuedBatch> finished = accumulator_->TakeFinished();
     for (const QueuedBatch& batch : finished) {
       for (size_t i = 0; i < batch.records.count(); ++i) {
-        const int64_t number = batch.records.record(i).info.sent.wall_ms;
+        const int64_t number = batch.records.info(i).sent.wall_ms;
         if (batch.status.ok()) acknowledged_[batch.partition].push_back(number);
         if (!batch.status.ok()) ++failed_[client::CodeOf(batch.status)];
       }

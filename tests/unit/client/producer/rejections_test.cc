@@ -30,11 +30,11 @@ class RejectionsTest : public testing::Test {
     };
   }
 
-  Rejections Find(bool needs_all_acks) {
+  Rejections Find(bool checks_in_sync) {
     client::ClientSettings settings;
     settings.bootstrap = {{"b1", 9092}};
     client::Client admin(settings, network_, [](std::string_view) {});
-    return FindRejections(admin, "t", needs_all_acks).value();
+    return FindRejections(admin, "t", checks_in_sync).value();
   }
 
   client::FakeNetwork network_{3};
@@ -43,7 +43,7 @@ class RejectionsTest : public testing::Test {
 TEST_F(RejectionsTest, AReadOnlyPartitionRejectsWritesOfEveryAcks) {
   network_.read_only.unavailable_brokers = {2, 3};
   network_.read_only.topics.push_back({"t", {1}});
-  const Rejections found = Find(/*needs_all_acks=*/false);
+  const Rejections found = Find(/*checks_in_sync=*/false);
   ASSERT_EQ(found.errors.size(), 1U);
   EXPECT_EQ(client::CodeOf(found.errors.at(1)), kafka::ErrorCode::kNotEnoughReplicas);
   EXPECT_EQ(found.errors.at(1).message(),
@@ -54,11 +54,24 @@ TEST_F(RejectionsTest, AReadOnlyPartitionRejectsWritesOfEveryAcks) {
 TEST_F(RejectionsTest, MinInSyncReplicasAppliesToPartitionsThatHaveALeader) {
   network_.topics[0].partitions[0].leader_id = -1;
   network_.topics[0].partitions[1].isr_nodes = {1, 2};
-  const Rejections found = Find(/*needs_all_acks=*/true);
+  const Rejections found = Find(/*checks_in_sync=*/true);
   ASSERT_EQ(found.errors.size(), 1U);
   EXPECT_THAT(std::string(found.errors.at(2).message()),
               testing::EndsWith("has 1 of 3 replicas in sync, and min.insync.replicas is 2"));
   EXPECT_TRUE(found.has_leaderless);
+}
+
+TEST_F(RejectionsTest, ADeniedConfigurationIsReportedAndHidesNoReadOnlyPartition) {
+  network_.read_only.unavailable_brokers = {2, 3};
+  network_.read_only.topics.push_back({"t", {1}});
+  network_.handler = [](const client::FakeNetwork::Request& request) {
+    kafka::DescribeConfigsResponse response;
+    response.results.emplace_back().error_code = kafka::ErrorCode::kTopicAuthorizationFailed;
+    return client::FakeNetwork::Reply(request, response);
+  };
+  const Rejections found = Find(/*checks_in_sync=*/true);
+  EXPECT_TRUE(found.is_config_denied);
+  EXPECT_THAT(found.errors, testing::ElementsAre(testing::Key(1)));
 }
 
 }  // namespace

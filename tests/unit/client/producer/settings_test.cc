@@ -66,6 +66,12 @@ TEST(ProducerSettingsTest, TheDeliveryTimeoutLeavesTimeForARetry) {
   EXPECT_EQ(request_ms({{"delivery.timeout.ms", "900"}}), 450);
   EXPECT_EQ(request_ms({{"delivery.timeout.ms", "900"}, {"retries", "0"}}), 900);
   EXPECT_EQ(request_ms({{"request.timeout.ms", "200000"}}), 200'000);
+  client::Properties both = {{"delivery.timeout.ms", "900"}, {"request.timeout.ms", "800"}};
+  EXPECT_EQ(request_ms(both), 450);
+  both["acks"] = "1";
+  EXPECT_EQ(request_ms(both), 800) << "An earlier retry could duplicate records";
+  both.erase("request.timeout.ms");
+  EXPECT_EQ(request_ms(both), 450);
 }
 
 TEST(ProducerSettingsTest, TextAfterANumberCausesAWarning) {
