@@ -46,10 +46,10 @@ constexpr Duration kPeerCheckInterval = Millis(500);
 
 // On the send pool. Beside producers, pauses between the slices keep the kernel and the consumers
 // on this host from occupying a core for milliseconds at a time.
-absl::StatusOr<ResponseQueue::Stop> SendRanges(ResponseQueue& output, ByteStream& stream,
+absl::StatusOr<ResponseQueue::Stop> SendInBulk(ResponseQueue& output, ByteStream& stream,
                                                Broker& broker) {
   constexpr size_t kSliceBytes = 512 << 10;
-  constexpr Duration kPause = Micros(100);
+  constexpr Duration kPause = Micros(200);
   if (!broker.has_active_producers()) return output.Send(stream, kPoolSendBytesMax, broker.clock());
   for (size_t sent = kSliceBytes;; sent += kSliceBytes) {
     absl::StatusOr<ResponseQueue::Stop> stop = output.Send(stream, kSliceBytes, broker.clock());
@@ -316,7 +316,8 @@ void Connection::GatherAnswers() {
 
 void Connection::Send() {
   if (!open() || writing_ || send_deferred_ || load_timer_ != kNoTimer || output_.empty()) return;
-  if (output_.has_ranges()) return SendOnPool();
+  const bool is_large = output_.bytes() > 2 * kSendSliceBytes;
+  if (output_.has_ranges() || (is_large && SendsRanges())) return SendOnPool();
   const uint64_t sent_before = output_.sent_bytes();
   OnSent(output_.Send(*stream_, kSendSliceBytes, services_->broker.clock()), sent_before);
 }
@@ -331,7 +332,7 @@ void Connection::SendOnPool() {
   sends_on_pool_ = true;
   services_->send_pool->SubmitBulk([self = shared_from_this(), stream = stream_.get()]() mutable {
     const uint64_t sent_before = self->output_.sent_bytes();
-    auto stop = SendRanges(self->output_, *stream, self->services_->broker);
+    auto stop = SendInBulk(self->output_, *stream, self->services_->broker);
     Executor& home = self->services_->executor();
     home.Post([self = std::move(self), stop = std::move(stop), sent_before] {
       self->sends_on_pool_ = false;
