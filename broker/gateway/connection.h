@@ -1,10 +1,10 @@
 // One client's connection: frames in, answers out in the order of the requests.
 //
 // A request starts when the one before it is finished, or, after a Produce, as soon as that one
-// has its place in the logs. Answers that are ready together leave in one system call. A large
-// response is sent in slices, and all but the first are background tasks of the event loop. One
-// with segment ranges is sent by the send pool. The connection stops reading while it has requests
-// that it cannot start, while the client does not take its answers, while the budget of requests is
+// has its place in the logs. Answers that are ready together leave in one system call. The send
+// pool sends large responses and those with segment ranges. With TLS, the event loop sends a large
+// response in slices, as background tasks. The connection stops reading while it has requests that
+// it cannot start, while the client does not take its answers, while the budget of requests is
 // full, and while it is muted: for as long as the answer said that the client was throttled
 // (KIP-219). Where memory runs short, it is closed if it holds on to some without going on
 // (docs/design/requests.md#memory).

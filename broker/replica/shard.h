@@ -62,7 +62,7 @@ struct ShardEnv {
   PeerStreams& streams;
   PeerControl& control;
   ReplicationThrottle& throttle;        // Of all shards.
-  BackgroundBudget& background_budget;  // Of all shards.
+  BackgroundBudget& background_budget;  // All shards share it.
   uint64_t random_seed = 0;
   std::string boot_id;  // Of this run of the machine.
   size_t batch_cache_bytes = 0;

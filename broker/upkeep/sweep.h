@@ -30,7 +30,7 @@ class Sweep {
     std::vector<Executor*> executors;  // One per shard.
     const Clock& clock;
     const PartitionSet& partitions;
-    BackgroundScheduler& background;  // Of executor 0.
+    BackgroundScheduler& background;  // It runs on executor 0.
   };
 
   Sweep(const Env& env, std::function<void()> step)

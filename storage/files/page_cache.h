@@ -1,4 +1,4 @@
-// What the kernel's page cache holds of an open file, and where those bytes came from
+// Tracks which pages of an open file are cached, and whether they may have come from the disk
 // (docs/design/storage.md#reads).
 //
 // Threads: any. No call waits for the disk.

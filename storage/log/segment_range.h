@@ -20,7 +20,8 @@ struct SegmentRange {
   std::shared_ptr<SegmentFile> file;
   SegmentPoint begin;
   SegmentPoint end;
-  // Set if the bytes were verified before the read that returned them: the File::CacheVersion then.
+  // The File::CacheVersion for which the bytes are verified. Unset if the file could not report
+  // one.
   std::optional<uint64_t> cache_version{};
 
   size_t size() const { return static_cast<size_t>(end.position - begin.position); }
