@@ -1,6 +1,7 @@
 """The fixed workloads, and the cluster that runs them."""
 import dataclasses
 import pathlib
+import time
 from collections.abc import Callable, Iterator
 
 from callgrind import CountedBroker, Counts, wait_idle
@@ -11,6 +12,9 @@ from tools.cluster import wire
 TIMEOUT_SECONDS = 120
 # Longer than the delay after which a leader tells its followers of a commit (raft::Timing::commit_notice).
 IDLE_SECONDS = 0.008
+# A write checks its file first if the previous write is more than 100 ms old (storage/files/page_cache.cc). Reading the
+# counts takes about that long, so without this minimum the machine's speed would decide whether the check is counted.
+WRITE_INTERVAL_SECONDS = 0.1
 
 NODES = [1, 2, 3]
 SETTINGS = {
@@ -88,8 +92,9 @@ class CountedCluster:
 
         return int(eventually(leader, TIMEOUT_SECONDS, f"a leader of {topic}", pause=0.1))
 
-    def sample(self, nodes: list[int], request: Callable[[], object], count: int = REQUESTS) -> list[list[Counts]]:
-        """Sends `count` requests, each to idle brokers. Returns the samples of each of the nodes."""
+    def sample(self, nodes: list[int], request: Callable[[], object], count: int = REQUESTS,
+               interval_seconds: float = 0) -> list[list[Counts]]:
+        """Sends `count` requests to idle brokers, at least `interval_seconds` apart. Returns each node's samples."""
         brokers = [self.counted[node] for node in nodes]
         dumps = []
         for _ in range(count):
@@ -99,9 +104,11 @@ class CountedCluster:
             wait_idle(self.cluster.running(), 0, TIMEOUT_SECONDS)
             request()
             wait_idle(self.cluster.running(), IDLE_SECONDS, TIMEOUT_SECONDS)
+            next_at = time.monotonic() + interval_seconds
             for broker in brokers:
                 broker.request_dump()
             dumps.append([broker.read_dump() for broker in brokers])
+            time.sleep(max(0, next_at - time.monotonic()))
         return [list(samples) for samples in zip(*dumps, strict=True)]
 
 
@@ -116,7 +123,7 @@ def produce(cluster: CountedCluster, name: str, topic: str, leader: int, batch: 
         assert result.error == wire.NONE, result
 
     followers = [node for node in NODES if node != leader]
-    on_leader, first, second = cluster.sample([leader, *followers], request)
+    on_leader, first, second = cluster.sample([leader, *followers], request, interval_seconds=WRITE_INTERVAL_SECONDS)
     yield Measurement(name + ON_LEADER, on_leader)
     yield Measurement(name + ON_FOLLOWER, first + second)
 
