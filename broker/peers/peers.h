@@ -127,6 +127,8 @@ struct CopyRequest {
 struct CopyReply {
   std::string bytes;     // The piece, or the manifest (storage/format/manifest.h).
   std::string snapshot;  // Beside a manifest: as ReplicaEvents::SnapshotForCopy has it.
+  // Clients wait for this copy, so the leader does not delay it.
+  bool is_urgent = false;
 };
 
 using CopyDone = absl::AnyInvocable<void(absl::StatusOr<CopyReply>) &&>;

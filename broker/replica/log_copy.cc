@@ -42,6 +42,7 @@ void LogCopy::Ask(std::optional<CopyRequest::Piece> piece, CopyDone then) {
       [self = shared_from_this(), &home = shard_.executor(),
        then = std::move(then)](absl::StatusOr<CopyReply> reply) mutable {
         home.Post([self, then = std::move(then), reply = std::move(reply)]() mutable {
+          self->is_urgent_ = reply.ok() && reply->is_urgent;
           if (!self->stopped_) std::move(then)(std::move(reply));
         });
       });
@@ -102,14 +103,6 @@ void LogCopy::ReleaseSlot() {
   if (CopySlots* const slots = std::exchange(slots_, nullptr)) slots->Release(from_);
 }
 
-// The leader delays other copies, which hold their slots meanwhile. A broker serves no client until
-// it has the metadata, and a partition with a voter down may accept no writes until this copy ends.
-bool LogCopy::IsUrgent() const {
-  const auto is_down = [this](NodeId node) { return !shard_.IsUp(node); };
-  return replica_.group() == kMetadataGroup ||
-         std::ranges::any_of(replica_.core().configuration().VoterNodes(), is_down);
-}
-
 void LogCopy::Next() {
   ReleaseSlot();
   if (const MonoTime at = replica_.events().CopyAgainAt(from_, 0); at > shard_.now()) {
@@ -120,7 +113,8 @@ void LogCopy::Next() {
   }
   const std::optional<storage::SegmentInstall::Piece> piece = install_->Next();
   if (!piece) return Install();
-  CopySlots& slots = IsUrgent() ? shard_.urgent_copy_slots() : shard_.copy_slots();
+  // The other copies hold their slots while the leader delays them.
+  CopySlots& slots = is_urgent_ ? shard_.urgent_copy_slots() : shard_.copy_slots();
   slots.Acquire(from_, [self = shared_from_this(), &slots, piece = *piece] {
     self->slots_ = &slots;
     if (self->stopped_) return self->ReleaseSlot();

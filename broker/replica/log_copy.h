@@ -45,7 +45,6 @@ class LogCopy final : public std::enable_shared_from_this<LogCopy> {
   void InPool(std::function<Result()> work, absl::AnyInvocable<void(Result) &&> then);
   void OnManifest(absl::StatusOr<CopyReply> reply);
   void OnBegun(absl::StatusOr<InstallPtr> install);
-  bool IsUrgent() const;
   void Next();
   void AskForPiece(const storage::SegmentInstall::Piece& piece);
   void ReleaseSlot();
@@ -60,6 +59,7 @@ class LogCopy final : public std::enable_shared_from_this<LogCopy> {
   bool under_way_ = false;
   bool busy_ = false;           // The pool or the log works for this.
   CopySlots* slots_ = nullptr;  // Set while this holds one of them.
+  bool is_urgent_ = false;      // From the leader's last response.
   bool stopped_ = false;
   Task quiet_;
   std::string snapshot_;

@@ -35,6 +35,9 @@ namespace garam {
 class LogCopy;
 class Shard;
 
+// What an entry in memory takes beside its payload, more or less.
+inline constexpr size_t kTailEntryBytes = 128;
+
 // Whether any of `entries` holds records.
 bool HasBatch(const std::vector<LogEntry>& entries);
 
@@ -203,7 +206,7 @@ class Replica final : public storage::LogObserver {
   bool Postpone(NodeId from, raft::Append& append);
   void NoteAppended(const raft::Ready& ready, bool is_written);
   bool MayDelayCatchUp(NodeId follower) const;
-  void ReadCopy(std::optional<CopyRequest::Piece> piece, CopyDone done);
+  void ReadCopy(const CopyRequest& request, CopyDone done);
   void PaceRead(const raft::ReadRequest& request);
   void QueueRead(const raft::ReadRequest& request);
   TailMemory::Usage MeasureTail() const;

@@ -123,11 +123,10 @@ void Shard::ClearUnflushed(RaftGroupId group, std::string name, bool sync, Task 
   });
 }
 
-void Shard::NoteWrite(const std::vector<LogEntry>& entries, bool are_committed) {
-  const size_t bytes = PayloadBytes(entries);
+void Shard::NoteWrite(size_t bytes, bool are_committed, MonoTime at) {
   appended_.fetch_add(bytes, std::memory_order_relaxed);
-  write_load_.Count(now());
-  if (are_committed) return env_.background_budget.OnCatchUpReceived(bytes, now());
+  write_load_.Count(at);
+  if (are_committed) return env_.background_budget.OnCatchUpReceived(bytes, at);
   unreported_bytes_ += bytes;
 }
 

@@ -170,7 +170,7 @@ class Shard {
   bool gave_leaderships() const { return gave_leaderships_.load(std::memory_order_relaxed); }
 
   // A replica has appended entries. `are_committed`: it is a follower that catches up.
-  void NoteWrite(const std::vector<LogEntry>& entries, bool are_committed);
+  void NoteWrite(size_t bytes, bool are_committed, MonoTime at);
   const WriteLoad& write_load() const { return write_load_; }
   // A write of producers' records that began at `began` is stored here, or committed.
   void NoteProducerWrite(MonoTime began);
@@ -242,7 +242,7 @@ class Shard {
   bool ending_turn_ = false;
   bool eviction_scheduled_ = false;
   WriteLoad write_load_;
-  size_t unreported_bytes_ = 0;  // Of producers, since the last NoteProducerWrite.
+  size_t unreported_bytes_ = 0;  // Producers have written these since the last NoteProducerWrite.
   bool handing_over_ = false;
   Task handed_over_;                 // Runs when the next is empty.
   std::set<RaftGroupId> still_led_;  // While handing over: drained, and led by replicas here.

@@ -350,8 +350,8 @@ void ControlPlane::CopyLog(NodeId node, CopyRequest request, CopyDone done) {
       [](auto* async, auto... args) { async->CopyLog(args...); },
       [done = std::move(done)](const absl::Status& status, Reply& reply) mutable {
         if (!status.ok()) return std::move(done)(status);
-        std::move(done)(
-            CopyReply{std::move(*reply.mutable_bytes()), std::move(*reply.mutable_snapshot())});
+        std::move(done)(CopyReply{std::move(*reply.mutable_bytes()),
+                                  std::move(*reply.mutable_snapshot()), reply.is_urgent()});
       },
       &ControlPeer::copy_channel);
 }

@@ -138,6 +138,7 @@ grpc::ServerUnaryReactor* ControlService::CopyLog(grpc::CallbackServerContext* c
       kept.Finish(result.status(), [&](control::CopyReply& to) {
         to.set_bytes(std::move(result->bytes));
         to.set_snapshot(std::move(result->snapshot));
+        to.set_is_urgent(result->is_urgent);
       });
     });
   };

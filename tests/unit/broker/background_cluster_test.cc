@@ -6,6 +6,7 @@
 #include <deque>
 #include <string>
 
+#include "broker/partition/lifecycle/data_partition.h"
 #include "common/testing/status_matchers.h"
 #include "tests/unit/broker/test_cluster.h"
 
@@ -91,6 +92,23 @@ TEST_F(BackgroundClusterTest, ACatchUpIsNoLongerPacedOnceMinIsrNeedsTheFollower)
       cluster_.Alter({.topic = "t", .edits = {{"min.insync.replicas", ConfigOp::kSet, "3"}}}),
       IsOk());
   EXPECT_TRUE(cluster_.RunUntil(HasCopied(kBacklogBytes), 200));
+}
+
+TEST_F(BackgroundClusterTest, TheLeaderMarksACopyOfSegmentsAsUrgentIfClientsWaitForIt) {
+  const auto is_urgent = [this] {
+    std::optional<bool> found;
+    std::static_pointer_cast<DataPartition>(cluster_.PartitionOn(cluster_.LeaderOf("t"), "t"))
+        ->GiveCopy({.group = {}, .piece = {}, .requester = behind_},
+                   [&found](absl::StatusOr<CopyReply> reply) { found = reply.value().is_urgent; });
+    return found.value();
+  };
+  ASSERT_NO_FATAL_FAILURE(BeginPacedCatchUp());
+  EXPECT_FALSE(is_urgent());
+  ASSERT_THAT(
+      cluster_.Alter({.topic = "t", .edits = {{"min.insync.replicas", ConfigOp::kSet, "3"}}}),
+      IsOk());
+  EXPECT_TRUE(cluster_.RunUntil(is_urgent, 10));
+  EXPECT_FALSE(HasCopied(kBacklogBytes)());
 }
 
 }  // namespace

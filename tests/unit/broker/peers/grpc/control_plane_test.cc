@@ -355,7 +355,7 @@ TEST(ControlPlaneTest, PiecesOfLogsTravelWhole) {
   Node two(Identity(2, 22));
   const CopyRequest asked{RaftGroupId(5), CopyRequest::Piece{LogIndex(7), 1000, 1 << 20},
                           NodeId(1)};
-  const CopyReply piece{std::string(1 << 20, 'p'), "image"};
+  const CopyReply piece{std::string(1 << 20, 'p'), "image", /*is_urgent=*/true};
   two.core.Set([&] { two.core.copy_answer = piece; });
   one.plane->SetPeer(two.address());
   const auto reply = Await<absl::StatusOr<CopyReply>>(
@@ -363,6 +363,7 @@ TEST(ControlPlaneTest, PiecesOfLogsTravelWhole) {
   ASSERT_TRUE(reply.ok()) << reply.status();
   EXPECT_EQ(reply->bytes, piece.bytes);
   EXPECT_EQ(reply->snapshot, "image");
+  EXPECT_TRUE(reply->is_urgent);
   EXPECT_TRUE(
       two.core.WaitUntil([&] { return two.core.copies_asked == std::vector<CopyRequest>{asked}; }));
 
