@@ -139,7 +139,7 @@ struct BrokerConfig {
   Duration suspect = Millis(400);
   Duration election = Millis(400);
   Duration degraded_after = Millis(2000);       // 0: never.
-  size_t range_bytes_min = size_t{64} << 10;    // As in storage::LogOptions.
+  size_t range_bytes_min = size_t{64} << 10;    // As in storage::LogEnv.
   size_t append_bytes_max = size_t{1} << 20;    // As in raft::CoreOptions.
   size_t inflight_bytes_max = size_t{8} << 20;  // The same.
   // How long a clean stop may take to hand over leaderships.

@@ -194,7 +194,7 @@ void PartitionReader::Read(const ReadSpec& spec,
 // A socket must copy batches that are in memory, so a large read is cheaper from the page cache.
 void PartitionReader::ReadRecent(const ReadSpec& spec, Offset end, ReadResult& result) {
   storage::Log& log = context_.replica.log();
-  const size_t copied_bytes_max = 4 * log.options().range_bytes_min;
+  const size_t copied_bytes_max = 4 * context_.shard.range_bytes_min();
   if (spec.accepts_range && !context_.DiskHangs() &&
       tail_.BytesToRead(spec.from, end, spec.bytes_max, false) > copied_bytes_max &&
       log.OffersRange(spec.from, end, spec.bytes_max)) {

@@ -80,7 +80,7 @@ struct ShardEnv {
   storage::JournalOptions journal{};
   EventLog* event_log = nullptr;
   BlockingPool* compute_pool = nullptr;  // For heavy jobs. Null: they use `pool`.
-  size_t range_bytes_min = storage::LogOptions().range_bytes_min;
+  size_t range_bytes_min = 64 << 10;     // As in storage::LogEnv.
 };
 
 class Shard {
@@ -122,7 +122,8 @@ class Shard {
   const TransactionLimits& transaction_limits() const { return env_.transaction_limits; }
   PeerControl& control() { return env_.control; }
   storage::LogEnv log_env() {
-    return {env_.files, env_.kv, env_.pool, env_.executor, env_.clock, &journal_, &background_};
+    return {env_.files, env_.kv,   env_.pool,    env_.executor,
+            env_.clock, &journal_, &background_, env_.range_bytes_min};
   }
 
   void Add(Replica* replica);

@@ -74,9 +74,8 @@ CacheVersionTracker::Reading::~Reading() {
 
 CacheVersionTracker::Modifying::Modifying(CacheVersionTracker& tracker, int64_t position)
     : tracker_(tracker) {
-  // This call is about to replace the modification time. The check would slow down frequent writes.
-  constexpr int64_t kCheckAfterNs = 100'000'000;
-  if (WallNanos() - tracker_.modified_until_ns_ > kCheckAfterNs) {
+  // This call is about to replace the modification time.
+  if (WallNanos() - tracker_.modified_until_ns_ > kUncheckedWriteInterval.count()) {
     tracker_.CheckForOtherWriter();
     if (position % int64_t{kPageBytes} != 0) tracker_.IsCached(position - 1, 1);
   }

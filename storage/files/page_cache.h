@@ -5,6 +5,7 @@
 #pragma once
 
 #include <atomic>
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 
@@ -13,6 +14,10 @@ namespace garam::storage {
 // Implements File::IsCached and File::CacheVersion for one descriptor.
 class CacheVersionTracker {
  public:
+  // More frequent writes do not check the file, because that would slow them down.
+  static constexpr std::chrono::nanoseconds kUncheckedWriteInterval =
+      std::chrono::milliseconds(100);
+
   // Surrounds a read. The version advances before a read from the disk, and after a readahead.
   class Reading {
    public:

@@ -7,6 +7,8 @@
 namespace garam::storage {
 namespace {
 
+constexpr Duration kUncachedTime = Millis(1000);
+
 // The last known point between frames that is at or before both `position` and `offset`.
 SegmentPoint LastPointBefore(const SegmentIndex& index, const SegmentPoint& written_end,
                              int64_t position, Offset offset) {
@@ -19,7 +21,7 @@ SegmentPoint LastPointBefore(const SegmentIndex& index, const SegmentPoint& writ
 
 bool Log::OffersRange(Offset from, Offset end, size_t bytes_max) const {
   end = std::min(end, written_offset());
-  if (from < start_offset_ || from >= end || bytes_max < context_.options.range_bytes_min) {
+  if (from < start_offset_ || from >= end || bytes_max < context_.env.range_bytes_min) {
     return false;
   }
   // Once damage is known, no earlier verification counts.
@@ -31,7 +33,7 @@ bool Log::OffersRange(Offset from, Offset end, size_t bytes_max) const {
   const SegmentPoint& last =
       end >= segment.end.offset ? segment.end : segment.index->FindOffset(end);
   return last.position - segment.index->FindOffset(from).position >=
-         static_cast<int64_t>(context_.options.range_bytes_min);
+         static_cast<int64_t>(context_.env.range_bytes_min);
 }
 
 std::optional<SegmentRange> Log::FindVerifiedRange(Offset from, Offset end, size_t bytes_max) {
@@ -46,7 +48,7 @@ std::optional<SegmentRange> Log::FindVerifiedRange(Offset from, Offset end, size
       std::min(begin->position + static_cast<int64_t>(bytes_max),
                segment.verified.EndFrom(begin->position, context_.env.clock.Mono()));
   const SegmentPoint last = LastPointBefore(*segment.index, WrittenEndOf(segment), limit, end);
-  const auto bytes_min = static_cast<int64_t>(context_.options.range_bytes_min / 2);
+  const auto bytes_min = static_cast<int64_t>(context_.env.range_bytes_min / 2);
   if (last.position - begin->position <= bytes_min) return std::nullopt;
   SegmentRange range{segment.file, *begin, last, version};
   if (!file->IsCached(begin->position, range.size())) return std::nullopt;
@@ -71,15 +73,14 @@ void Log::ReadRange(Offset from, Offset end, size_t bytes_max, RangeDone done) {
   std::shared_ptr<ReadPlan> plan = PlanBatches(from, end, bytes_max);
   plan->kind = ReadPlan::Kind::kRange;
   EndAtIndexRow(*segment, *plan);
-  RunLarge(std::move(plan), [this, segment, version = segment->verified.cache_version(),
-                             changes = truncations_,
+  RunLarge(std::move(plan), [this, segment, changes = truncations_,
                              done = std::move(done)](absl::StatusOr<ReadResult> result) mutable {
     if (changes != truncations_) return std::move(done)(std::optional<SegmentRange>());
     if (!result.ok()) return std::move(done)(ReadFailed(result.status()));
     KeepCursor(result->stopped);
     const MonoTime now = context_.env.clock.Mono();
-    if (result->is_uncached) segment->uncached_until = now + VerifiedRanges::kLifetime;
-    if (result->range && version == segment->verified.cache_version()) {
+    if (result->is_uncached) segment->uncached_until = now + kUncachedTime;
+    if (result->range && result->range->cache_version == segment->verified.cache_version()) {
       segment->verified.Add(result->range->begin.position, result->range->end.position, now);
     }
     std::move(done)(std::move(result->range));

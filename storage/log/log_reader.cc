@@ -299,10 +299,11 @@ absl::Status LogReader::ReadSegment(const ReadPlan& plan, const SegmentView& vie
   }
   if (plan.kind == ReadPlan::Kind::kRange) {
     result.stopped = {view.header.base_index, *view.start};
+    const std::optional<uint64_t> version = file->CacheVersion();
     absl::Status verified = VerifyBatches(plan, view, *file, mode, result.stopped.at, result.range);
     if (!result.range || (!verified.ok() && !IsDamaged(verified))) return verified;
-    result.range->cache_version = file->CacheVersion();
-    result.is_uncached = !file->IsCached(result.range->end.position - 1, 1);
+    result.range->cache_version = version;
+    result.is_uncached = !result.range->IsStillVerified(*file, 0, result.range->size());
     return absl::OkStatus();
   }
   ASSIGN_OR_RETURN(std::optional<SegmentPoint> found,

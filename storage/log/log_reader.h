@@ -58,7 +58,7 @@ struct ReadResult {
   std::vector<LogEntry> entries;      // kEntries.
   int64_t max_timestamp_ms = -1;      // kMaxTimestamp.
   std::optional<SegmentRange> range;  // kRange.
-  bool is_uncached = false;           // kRange: the page cache lacks the bytes that were just read.
+  bool is_uncached = false;           // kRange: the range cannot be sent from the page cache.
   // Where the reading stopped: the next one may begin here.
   LogPoint stopped;
   // Indexes that were loaded on the way.

@@ -30,6 +30,8 @@ struct LogEnv {
   const Clock& clock;
   AppendJournal* journal = nullptr;  // The shard's. Null: the log always syncs its own segments.
   BackgroundScheduler* background = nullptr;  // The shard's. Null: deletions are not paced.
+  // A smaller read is cheaper to copy than to send as a SegmentRange.
+  size_t range_bytes_min = 64 << 10;
 };
 
 struct LogOptions {
@@ -47,8 +49,6 @@ struct LogOptions {
   // When acknowledging before fsync: above this many unsynced bytes, writes go through the pool,
   // because the kernel may block a writer until the disk catches up.
   size_t inline_dirty_bytes_max = 16 << 20;
-  // A smaller read is cheaper to copy than to send as a SegmentRange.
-  size_t range_bytes_min = 64 << 10;
 };
 
 // A log's notifications to its owner. They run on the log's executor, never inside a call that the

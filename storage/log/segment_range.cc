@@ -8,16 +8,17 @@
 
 namespace garam::storage {
 
+bool SegmentRange::IsStillVerified(File& open, size_t skipped, size_t count) const {
+  // In this order, because another thread's read changes the version before it brings the pages.
+  return cache_version && open.IsCached(begin.position + static_cast<int64_t>(skipped), count) &&
+         open.CacheVersion() == cache_version;
+}
+
 absl::StatusOr<std::optional<size_t>> SegmentRange::TrySend(int socket, size_t skipped,
                                                             size_t count) const {
   const std::shared_ptr<File> open = file->GetIfOpen();
-  const int64_t position = begin.position + static_cast<int64_t>(skipped);
-  // In this order, because another thread's read changes the version before it brings the pages.
-  if (open == nullptr || !open->IsCached(position, count) ||
-      (cache_version && open->CacheVersion() != cache_version)) {
-    return std::optional<size_t>();
-  }
-  return open->TrySend(socket, position, count);
+  if (open == nullptr || !IsStillVerified(*open, skipped, count)) return std::optional<size_t>();
+  return open->TrySend(socket, begin.position + static_cast<int64_t>(skipped), count);
 }
 
 absl::StatusOr<Bytes> SegmentRange::Load() const {

@@ -20,14 +20,14 @@ struct SegmentRange {
   std::shared_ptr<SegmentFile> file;
   SegmentPoint begin;
   SegmentPoint end;
-  // The File::CacheVersion for which the bytes are verified. Unset if the file could not report
-  // one.
+  // The File::CacheVersion from before the bytes were verified.
   std::optional<uint64_t> cache_version{};
 
   size_t size() const { return static_cast<size_t>(end.position - begin.position); }
 
-  // As File::TrySend, for `count` bytes after the first `skipped` of the range. Also nothing if
-  // they are not cached, or if the cache version has changed.
+  // Whether `count` bytes after the first `skipped` of the range are cached, in the same version.
+  bool IsStillVerified(File& open, size_t skipped, size_t count) const;
+  // As File::TrySend. It also returns nothing unless those bytes are still verified.
   absl::StatusOr<std::optional<size_t>> TrySend(int socket, size_t skipped, size_t count) const;
   // Reads and verifies the whole range. Blocks. IsDamaged if the file has other bytes now.
   absl::StatusOr<Bytes> Load() const;

@@ -20,6 +20,7 @@ class FakeFile final : public File {
   absl::StatusOr<size_t> Read(int64_t position, char* to, size_t count) override {
     std::lock_guard lock(fs_.mutex_);
     RETURN_IF_ERROR(Check(FakeFileSystem::Call::kRead));
+    if (fs_.reads_would_block_) ++node_->cache_version;
     const FakeFileSystem::Image& seen = node_->seen;
     if (position >= seen.size) return size_t{0};
     const size_t n = std::min(count, static_cast<size_t>(seen.size - position));

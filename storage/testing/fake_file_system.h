@@ -96,7 +96,7 @@ class FakeFileSystem final : public FileSystem {
     Image durable;
     std::vector<UnsyncedWrite> unsynced;
     int64_t modified_ms = 0;
-    uint64_t cache_version = 0;  // Counts the damages.
+    uint64_t cache_version = 0;  // Counts the damages and the reads from the disk.
   };
   using NodePtr = std::shared_ptr<Node>;
   // A name that was given or taken: what a folder's sync makes durable.

@@ -113,9 +113,7 @@ void DataPartition::SetConfig(std::shared_ptr<const TopicConfig> config) {
   if (!context_.open) return;
   const TopicConfig& now = *context_.config;
   context_.replica.core().SetMinIsr(static_cast<size_t>(now.min_insync_replicas));
-  storage::LogOptions options = LogOptionsOf(now);
-  options.range_bytes_min = context_.shard.range_bytes_min();
-  context_.replica.SetOptions(options, StageOf(now), now.unclean_leader_election);
+  context_.replica.SetOptions(LogOptionsOf(now), StageOf(now), now.unclean_leader_election);
   OnProgress();  // Fewer in-sync replicas may be enough now.
 }
 

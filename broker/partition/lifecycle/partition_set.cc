@@ -197,7 +197,6 @@ void PartitionSet::AddPartition(const TopicImage& topic, int32_t index, const Re
     entry.replication_factor = image.replicas.size();
     entry.preferred = image.replicas.front().node;
     opening.life = lives_[image.group];
-    opening.range_bytes_min = options_.shards[0]->range_bytes_min();
   }
   QueueOpen(std::move(opening));
 }

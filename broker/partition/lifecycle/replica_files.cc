@@ -99,8 +99,7 @@ absl::StatusOr<ReplicaFiles> OpenReplicaFiles(const storage::LogEnv& env,
                                               storage::LogObserver& observer) {
   ReplicaFiles found;
   const RaftGroupId group = opening.identity.group;
-  storage::LogOptions options = LogOptionsOf(*opening.config);
-  options.range_bytes_min = opening.range_bytes_min;
+  const storage::LogOptions options = LogOptionsOf(*opening.config);
   storage::HardStateStore store(env.kv);
   ASSIGN_OR_RETURN(const std::optional<LogIndex> stored_since, store.LoadSince(group));
   // The image is older than this broker's leave: what it promised as this replica is gone.

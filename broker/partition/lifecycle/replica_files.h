@@ -27,7 +27,6 @@ struct ReplicaOpening {
   PartitionImage image;
   ReplicaImage here;
   uint32_t life = 0;  // How many replicas of the group this process has closed for damage.
-  size_t range_bytes_min = storage::LogOptions().range_bytes_min;
 };
 
 // What the disk has of a partition.

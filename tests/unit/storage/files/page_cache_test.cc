@@ -6,8 +6,10 @@
 #include <filesystem>
 #include <memory>
 #include <string>
+#include <thread>
 
 #include "common/testing/status_matchers.h"
+#include "storage/files/page_cache.h"
 #include "storage/files/posix_file_system.h"
 #include "tests/unit/storage/eviction.h"
 #include "tests/unit/storage/socket_pair.h"
@@ -84,6 +86,14 @@ TEST_F(PageCacheTest, AReadFromTheDiskChangesTheVersion) {
   // A read that may not wait can still make the kernel fetch the page.
   ASSERT_THAT(file_->TryRead(kHalf, &byte_, 1), IsOk());
   EXPECT_NE(file_->CacheVersion(), version);
+}
+
+TEST_F(PageCacheTest, AnAppendToAnEvictedPageChangesTheVersion) {
+  if (!EvictFrom(path_, 0)) GTEST_SKIP() << kCannotEvict;
+  std::this_thread::sleep_for(CacheVersionTracker::kUncheckedWriteInterval);
+  const std::string_view bytes = "appended";
+  ASSERT_THAT(file_->Write(std::ssize(content_), {&bytes, 1}), IsOk());
+  EXPECT_NE(file_->CacheVersion(), 0U);
 }
 
 TEST_F(PageCacheTest, AnotherWriterChangesTheVersionOnce) {

@@ -79,7 +79,9 @@ class LogFixture : public ::testing::Test {
   }
   ~LogFixture() override { Drop(); }
 
-  LogEnv env() { return {fs_, kv_, pool_, home_, clock_, journal_.get()}; }
+  LogEnv env() {
+    return {fs_, kv_, pool_, home_, clock_, journal_.get(), nullptr, range_bytes_min_};
+  }
   // For the logs that are opened next. It ends with the process.
   void StartJournal(const JournalOptions& options, uint64_t seed) {
     journal_ = std::make_unique<AppendJournal>(env(), kRoot, 0, options, seed);
@@ -209,6 +211,7 @@ class LogFixture : public ::testing::Test {
   FakeBlockingPool pool_;
   RecordingObserver observer_;
   LogOptions options_;
+  size_t range_bytes_min_ = 64 << 10;
   std::unique_ptr<AppendJournal> journal_;
   std::unique_ptr<Log> log_;
   uint64_t seq_ = 0;

@@ -20,7 +20,7 @@ class LogRangeTest : public LogFixture {
 
   LogRangeTest() {
     options_.index_interval_bytes = 100;
-    options_.range_bytes_min = 2 * kBatchBytes;
+    range_bytes_min_ = 2 * kBatchBytes;
   }
 
   // As on a leader, unless `is_leader_` is false.
@@ -147,6 +147,15 @@ TEST_F(LogRangeTest, ARangeThatWasJustVerifiedHasItsCacheVersion) {
   ASSERT_TRUE(range.cache_version.has_value());
   Flip(10, 100);
   EXPECT_NE(range.file->GetIfOpen()->CacheVersion(), range.cache_version);
+}
+
+TEST_F(LogRangeTest, ARangeMustBeLoadedIfTheCacheChangedDuringItsVerification) {
+  Fill();
+  fs_.SetReadsWouldBlock(true);
+  const SegmentRange range = RangeFrom(0);
+  fs_.SetReadsWouldBlock(false);
+  EXPECT_FALSE(range.IsStillVerified(*range.file->GetIfOpen(), 0, range.size()));
+  EXPECT_TRUE(ReadsFile());
 }
 
 TEST_F(LogRangeTest, AReadThatATruncationOvertakesIsEmpty) {
@@ -305,7 +314,7 @@ class LogRangeRandomTest : public LogRangeTest {
     if (records <= 0) return;
     Offset from = written - 1 - Below(Below(2) == 0 ? records : std::min<int64_t>(records, 30));
     const Offset end = Below(3) == 0 ? from + Below(40) : log_->next_offset();
-    const size_t bytes_max = Below(3) == 0 ? kAll : options_.range_bytes_min + random_.Below(2000);
+    const size_t bytes_max = Below(3) == 0 ? kAll : range_bytes_min_ + random_.Below(2000);
     for (int i = 0; i < 4 && log_->OffersRange(from, end, bytes_max) && !HasFailure(); ++i) {
       CompareWithRead(from, end, bytes_max);
     }
