@@ -380,16 +380,24 @@ void Connection::LoadRange() {
     const std::shared_ptr<Connection> self = weak.lock();
     if (self != nullptr) self->Close("the disk has not returned the records of its response");
   });
-  services_->broker.disk_pool().SubmitBulk(
-      [weak = weak_from_this(), &home, range = output_.first_range()] {
-        home.Post([weak, loaded = range->Load()]() mutable {
-          const std::shared_ptr<Connection> self = weak.lock();
-          if (self != nullptr && self->open()) self->OnLoaded(std::move(loaded));
-        });
-      });
+  // Cached bytes must not wait behind other clients' disk reads.
+  services_->broker.disk_pool().SubmitCompute(MakeLoadJob(storage::IoMode::kNoWait));
+}
+
+Task Connection::MakeLoadJob(storage::IoMode mode) {
+  return [weak = weak_from_this(), &home = services_->executor(), range = output_.first_range(),
+          mode] {
+    home.Post([weak, loaded = range->Load(mode)]() mutable {
+      const std::shared_ptr<Connection> self = weak.lock();
+      if (self != nullptr && self->open()) self->OnLoaded(std::move(loaded));
+    });
+  };
 }
 
 void Connection::OnLoaded(absl::StatusOr<Bytes> loaded) {
+  if (storage::IsWouldBlock(loaded.status())) {
+    return services_->broker.disk_pool().SubmitBulk(MakeLoadJob(storage::IoMode::kWait));
+  }
   StopTimer(load_timer_);
   if (!loaded.ok()) return Close(std::string(loaded.status().message()));
   output_.ReplaceFirstRange(*std::move(loaded));

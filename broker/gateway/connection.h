@@ -76,6 +76,7 @@ class Connection final : public AnswerSink,
   void OnSent(const absl::StatusOr<ResponseQueue::Stop>& stop, uint64_t sent_before);
   void SendLater();
   void LoadRange();
+  Task MakeLoadJob(storage::IoMode mode);
   void OnLoaded(absl::StatusOr<Bytes> loaded);
   void WaitWritable();
   void WatchUnread();

@@ -72,13 +72,18 @@ CacheVersionTracker::Reading::~Reading() {
   if (BlocksReadByThisThread() != blocks_before_) tracker_.Advance();
 }
 
-CacheVersionTracker::Modifying::Modifying(CacheVersionTracker& tracker, int64_t position)
+CacheVersionTracker::Modifying::Modifying(CacheVersionTracker& tracker, int64_t position,
+                                          size_t count)
     : tracker_(tracker) {
+  // The checks would slow down frequent writes.
+  constexpr int64_t kCheckAfterNs = 100'000'000;
+  const bool is_frequent = WallNanos() - tracker_.modified_until_ns_ <= kCheckAfterNs;
   // This call is about to replace the modification time.
-  if (WallNanos() - tracker_.modified_until_ns_ > kUncheckedWriteInterval.count()) {
-    tracker_.CheckForOtherWriter();
-    if (position % int64_t{kPageBytes} != 0) tracker_.IsCached(position - 1, 1);
-  }
+  if (!is_frequent) tracker_.CheckForOtherWriter();
+  const int64_t previous_end = tracker_.write_end_.exchange(position + static_cast<int64_t>(count));
+  const bool has_just_written_page = is_frequent && position == previous_end;
+  if (position % int64_t{kPageBytes} != 0 && !has_just_written_page)
+    tracker_.IsCached(position - 1, 1);
   ++tracker_.modifying_;
 }
 

@@ -5,7 +5,6 @@
 #pragma once
 
 #include <atomic>
-#include <chrono>
 #include <cstddef>
 #include <cstdint>
 
@@ -14,10 +13,6 @@ namespace garam::storage {
 // Implements File::IsCached and File::CacheVersion for one descriptor.
 class CacheVersionTracker {
  public:
-  // More frequent writes do not check the file, because that would slow them down.
-  static constexpr std::chrono::nanoseconds kUncheckedWriteInterval =
-      std::chrono::milliseconds(100);
-
   // Surrounds a read. The version advances before a read from the disk, and after a readahead.
   class Reading {
    public:
@@ -36,7 +31,7 @@ class CacheVersionTracker {
    public:
     // A write that begins at `position` makes the kernel read the start of that page, if it is
     // missing.
-    explicit Modifying(CacheVersionTracker& tracker, int64_t position = 0);
+    explicit Modifying(CacheVersionTracker& tracker, int64_t position = 0, size_t count = 0);
     ~Modifying();
     Modifying(const Modifying&) = delete;
     Modifying& operator=(const Modifying&) = delete;
@@ -60,6 +55,7 @@ class CacheVersionTracker {
   std::atomic<int> modifying_{0};
   std::atomic<int64_t> modified_until_ns_;  // A later modification time is another writer's.
   std::atomic<int64_t> other_writer_ns_{0};
+  std::atomic<int64_t> write_end_{0};  // 0 unless the last modification was a write.
 };
 
 }  // namespace garam::storage

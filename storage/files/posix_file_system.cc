@@ -93,12 +93,14 @@ class PosixFile final : public File {
   }
 
   absl::Status Write(int64_t position, std::span<const std::string_view> pieces) override {
-    const CacheVersionTracker::Modifying modifying(cache_, position);
+    size_t bytes = 0;
     std::vector<iovec> vectors;
     vectors.reserve(pieces.size());
     for (std::string_view piece : pieces) {
       if (!piece.empty()) vectors.push_back({const_cast<char*>(piece.data()), piece.size()});
+      bytes += piece.size();
     }
+    const CacheVersionTracker::Modifying modifying(cache_, position, bytes);
     size_t first = 0;
     while (first < vectors.size()) {
       int count = static_cast<int>(std::min<size_t>(vectors.size() - first, IOV_MAX));
@@ -175,6 +177,8 @@ class PosixFile final : public File {
 
   absl::StatusOr<std::optional<size_t>> TrySend(int socket, int64_t position,
                                                 size_t count) override {
+    // The caller has checked these pages, but the kernel may read ahead.
+    const CacheVersionTracker::Reading reading(cache_, position, /*count=*/0);
     off_t at = position;
     const ssize_t n = Uninterrupted([&] { return ::sendfile(socket, fd_.get(), &at, count); });
     if (n > 0) return std::optional(static_cast<size_t>(n));

@@ -24,9 +24,8 @@ bool Log::OffersRange(Offset from, Offset end, size_t bytes_max) const {
   if (from < start_offset_ || from >= end || bytes_max < context_.env.range_bytes_min) {
     return false;
   }
-  // Once damage is known, no earlier verification counts.
-  if (damage_told_) return false;
   const Segment& segment = *segments_[SegmentOfOffset(from)];
+  if (damage_told_ || segment.file->is_damaged()) return false;
   // The gaps of a compacted segment would end each range after a few batches.
   if (segment.compacted || context_.env.clock.Mono() < segment.uncached_until) return false;
   if (segment.index == nullptr) return true;

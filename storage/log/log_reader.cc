@@ -291,6 +291,7 @@ absl::Status LogReader::ReadSegment(const ReadPlan& plan, const SegmentView& vie
   if (plan.kind == ReadPlan::Kind::kBatches || plan.kind == ReadPlan::Kind::kEntries) {
     BufferedWalk walk(view, *file, mode, *view.start);
     const absl::Status collected = CollectFrames(plan, view, walk, result);
+    if (IsDamaged(collected)) view.file->MarkDamaged();
     // What lies before the damage is whole; who reads on from there is told.
     const bool some = !result.batches.empty() || !result.entries.empty();
     if (!collected.ok() && !(some && IsDamaged(collected))) return collected;
@@ -301,6 +302,7 @@ absl::Status LogReader::ReadSegment(const ReadPlan& plan, const SegmentView& vie
     result.stopped = {view.header.base_index, *view.start};
     const std::optional<uint64_t> version = file->CacheVersion();
     absl::Status verified = VerifyBatches(plan, view, *file, mode, result.stopped.at, result.range);
+    if (IsDamaged(verified)) view.file->MarkDamaged();
     if (!result.range || (!verified.ok() && !IsDamaged(verified))) return verified;
     result.range->cache_version = version;
     result.is_uncached = !result.range->IsStillVerified(*file, 0, result.range->size());

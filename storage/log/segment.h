@@ -1,6 +1,7 @@
 // One segment of a log: its file, shared with the pool, and what the log knows of it.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <mutex>
@@ -21,7 +22,7 @@ namespace garam::storage {
 
 // A segment's file, opened when first needed.
 //
-// Threads: any for Get; the rest belongs to whoever writes, one at a time.
+// Threads: any for Get and the damage; the rest belongs to whoever writes, one at a time.
 class SegmentFile {
  public:
   SegmentFile(FileSystem& fs, std::string path) : fs_(fs), path_(std::move(path)) {}
@@ -38,6 +39,9 @@ class SegmentFile {
   bool IsOpen();
   // Makes the file; ok when this object has made it before.
   absl::Status Create();
+  // Once a read has found damage, no earlier verification of the file counts.
+  void MarkDamaged() { is_damaged_ = true; }
+  bool is_damaged() const { return is_damaged_; }
 
   // Makes room for bytes up to `end`. With `zeroed`, zeros are written ahead: a sync that finds its
   // blocks written already needs no journal commit of the file system
@@ -54,6 +58,7 @@ class SegmentFile {
   const std::string path_;
   std::mutex mutex_;
   std::shared_ptr<File> file_;  // Guarded by mutex_.
+  std::atomic<bool> is_damaged_{false};
   int64_t reserved_end_ = 0;
   int64_t zeroed_end_ = 0;
   int64_t step_ = 8 << 10;

@@ -4,13 +4,13 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/status.h"
-#include "storage/log/frame_scanner.h"
 
 namespace garam::storage {
 
 bool SegmentRange::IsStillVerified(File& open, size_t skipped, size_t count) const {
   // In this order, because another thread's read changes the version before it brings the pages.
-  return cache_version && open.IsCached(begin.position + static_cast<int64_t>(skipped), count) &&
+  return cache_version && !file->is_damaged() &&
+         open.IsCached(begin.position + static_cast<int64_t>(skipped), count) &&
          open.CacheVersion() == cache_version;
 }
 
@@ -21,11 +21,11 @@ absl::StatusOr<std::optional<size_t>> SegmentRange::TrySend(int socket, size_t s
   return open->TrySend(socket, begin.position + static_cast<int64_t>(skipped), count);
 }
 
-absl::StatusOr<Bytes> SegmentRange::Load() const {
+absl::StatusOr<Bytes> SegmentRange::Load(IoMode mode) const {
+  if (mode == IoMode::kNoWait && !file->IsOpen()) return WouldBlock();
   ASSIGN_OR_RETURN(const std::shared_ptr<File> open, file->Get());
   MutableBuffer buffer(size());
-  ASSIGN_OR_RETURN(const size_t count,
-                   ReadAt(*open, IoMode::kWait, begin.position, buffer.data(), size()));
+  ASSIGN_OR_RETURN(const size_t count, ReadAt(*open, mode, begin.position, buffer.data(), size()));
   if (count < size()) return absl::NotFoundError(absl::StrCat(file->path(), " was deleted"));
   std::string_view rest(buffer.data(), count);
   SegmentPoint at = begin;
@@ -37,6 +37,7 @@ absl::StatusOr<Bytes> SegmentRange::Load() const {
   }
   // The point's checksum covers the offsets and epochs, which a batch's CRC does not.
   if (at.position == end.position && at.checksum == end.checksum) return buffer.View(0, count);
+  file->MarkDamaged();
   return MakeError(Errc::kCorruptRecord, absl::StrCat(file->path(), " is damaged between bytes ",
                                                       begin.position, " and ", end.position));
 }

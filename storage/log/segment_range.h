@@ -12,6 +12,7 @@
 #include "absl/status/statusor.h"
 #include "common/bytes.h"
 #include "storage/format/frame.h"
+#include "storage/log/frame_scanner.h"
 #include "storage/log/segment.h"
 
 namespace garam::storage {
@@ -29,8 +30,8 @@ struct SegmentRange {
   bool IsStillVerified(File& open, size_t skipped, size_t count) const;
   // As File::TrySend. It also returns nothing unless those bytes are still verified.
   absl::StatusOr<std::optional<size_t>> TrySend(int socket, size_t skipped, size_t count) const;
-  // Reads and verifies the whole range. Blocks. IsDamaged if the file has other bytes now.
-  absl::StatusOr<Bytes> Load() const;
+  // Reads and verifies the whole range. IsDamaged if the file has other bytes now.
+  absl::StatusOr<Bytes> Load(IoMode mode = IoMode::kWait) const;
 };
 
 }  // namespace garam::storage

@@ -6,10 +6,8 @@
 #include <filesystem>
 #include <memory>
 #include <string>
-#include <thread>
 
 #include "common/testing/status_matchers.h"
-#include "storage/files/page_cache.h"
 #include "storage/files/posix_file_system.h"
 #include "tests/unit/storage/eviction.h"
 #include "tests/unit/storage/socket_pair.h"
@@ -90,7 +88,7 @@ TEST_F(PageCacheTest, AReadFromTheDiskChangesTheVersion) {
 
 TEST_F(PageCacheTest, AnAppendToAnEvictedPageChangesTheVersion) {
   if (!EvictFrom(path_, 0)) GTEST_SKIP() << kCannotEvict;
-  std::this_thread::sleep_for(CacheVersionTracker::kUncheckedWriteInterval);
+  ASSERT_THAT(file_->Allocate(0, 3 * kHalf), IsOk());
   const std::string_view bytes = "appended";
   ASSERT_THAT(file_->Write(std::ssize(content_), {&bytes, 1}), IsOk());
   EXPECT_NE(file_->CacheVersion(), 0U);

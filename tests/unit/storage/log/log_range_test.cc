@@ -140,6 +140,30 @@ TEST_F(LogRangeTest, ADamagedBatchIsReportedAndIsInNoRange) {
   EXPECT_FALSE(log_->OffersRange(Offset(0), kEnd, kAll));
 }
 
+TEST_F(LogRangeTest, IsNotOfferedAfterDamageHasEndedARead) {
+  Fill();
+  Flip(10, 100);
+  EXPECT_EQ(RangeFrom(0).end.offset, Offset(10));
+  clock_.Advance(VerifiedRanges::kLifetime);
+  EXPECT_FALSE(log_->OffersRange(Offset(10), kEnd, kAll));
+}
+
+TEST_F(LogRangeTest, IsNotOfferedAfterALoadHasFoundDamage) {
+  Fill();
+  const SegmentRange range = RangeFrom(0);
+  Flip(10, 100);
+  EXPECT_THAT(range.Load(), FailsWith(Errc::kCorruptRecord));
+  EXPECT_FALSE(log_->OffersRange(Offset(10), kEnd, kAll));
+}
+
+TEST_F(LogRangeTest, ACachedRangeLoadsWithoutWaitingForTheDisk) {
+  Fill();
+  const SegmentRange range = RangeFrom(0);
+  EXPECT_THAT(range.Load(IoMode::kNoWait), IsOk());
+  fs_.SetReadsWouldBlock(true);
+  EXPECT_TRUE(IsWouldBlock(range.Load(IoMode::kNoWait).status()));
+}
+
 TEST_F(LogRangeTest, ARangeThatWasJustVerifiedHasItsCacheVersion) {
   Fill();
   clock_.Advance(VerifiedRanges::kLifetime);
