@@ -5,21 +5,32 @@
 
 namespace garam {
 
-void CatchUpPacer::Run(NodeId follower, size_t bytes, Task step) {
-  if (!may_delay_(follower) || TakeFreeBytes(follower, bytes)) return std::move(step)();
+void CatchUpPacer::Run(BackgroundWork work, NodeId follower, size_t bytes, Task step) {
+  if (!MayDelay(follower) || TakeFreeBytes(follower, bytes)) return std::move(step)();
   Waiting& waiting = waiting_[++last_id_];
   waiting.follower = follower;
   waiting.bytes = bytes;
   waiting.step = std::move(step);
-  scheduler_.Run({BackgroundWork::kCopy, bytes, waiting.lifetime.token(),
-                  [this, id = last_id_] { RunWaiting(id); }, follower});
+  scheduler_.Run(
+      {work, bytes, waiting.lifetime.token(), [this, id = last_id_] { RunWaiting(id); }, follower});
+}
+
+// Retention often deletes the first segment of a copy, however fast the copy is.
+bool CatchUpPacer::MayDelay(NodeId follower) const {
+  const auto overtaken = overtaken_.find(follower);
+  return may_delay_(follower) && (overtaken == overtaken_.end() || overtaken->second < 2);
+}
+
+void CatchUpPacer::Refund(NodeId follower, size_t bytes) {
+  // Only its difference from `granted_` is used, so the value may wrap around.
+  free_from_.try_emplace(follower, granted_).first->second -= bytes;
 }
 
 bool CatchUpPacer::TakeFreeBytes(NodeId follower, size_t bytes) {
-  uint64_t& from = free_from_.try_emplace(follower, appended_).first->second;
-  const uint64_t free = std::min(appended_ - from, std::max<uint64_t>(kFreeBytesMax, bytes));
+  uint64_t& from = free_from_.try_emplace(follower, granted_).first->second;
+  const uint64_t free = std::min(granted_ - from, std::max<uint64_t>(kFreeBytesMax, bytes));
   if (free < bytes) return false;
-  from = appended_ - (free - bytes);
+  from = granted_ - (free - bytes);
   return true;
 }
 
@@ -28,9 +39,10 @@ void CatchUpPacer::RunWaiting(uint64_t id) {
 }
 
 void CatchUpPacer::RunDue() {
+  std::erase_if(overtaken_, [this](const auto& each) { return !may_delay_(each.first); });
   std::vector<uint64_t> due;
   for (const auto& [id, waiting] : waiting_) {
-    if (!may_delay_(waiting.follower) || TakeFreeBytes(waiting.follower, waiting.bytes))
+    if (!MayDelay(waiting.follower) || TakeFreeBytes(waiting.follower, waiting.bytes))
       due.push_back(id);
   }
   for (const uint64_t id : due) RunWaiting(id);

@@ -9,8 +9,8 @@
 namespace garam {
 
 void Replica::PaceRead(const raft::ReadRequest& request) {
-  pacer_.Run(request.peer, log_->EstimateEntryBytes(request.from, request.bytes_max),
-             [this, request] {
+  pacer_.Run(BackgroundWork::kCopy, request.peer,
+             log_->EstimateEntryBytes(request.from, request.bytes_max), [this, request] {
                if (closed_) return;
                QueueRead(request);
                shard_.ScheduleTurnEnd();
@@ -37,6 +37,7 @@ bool Replica::ServeRead(const raft::ReadRequest& request) {
   log_->ReadEntries(
       request.from, log_->written_index(), request.bytes_max,
       [this, &shard = shard_, owner = lifetime_.token(),
+       estimate = log_->EstimateEntryBytes(request.from, request.bytes_max),
        read =
            CatchUpWindows::Read{group_, request}](absl::StatusOr<std::vector<LogEntry>> entries) {
         CatchUpWindows& windows = shard.catch_up_windows();
@@ -45,6 +46,7 @@ bool Replica::ServeRead(const raft::ReadRequest& request) {
         if (entries.ok() && !entries->empty()) {
           const size_t bytes = PayloadBytes(*entries) + entries->size() * kTailEntryBytes;
           windows.OnSent(read, entries->back().index, bytes, shard.now());
+          if (bytes < estimate) pacer_.Refund(read.request.peer, estimate - bytes);
         }
         core_->OnEntriesRead(read.request.peer, read.request.from, std::move(entries), shard.now());
         MarkDirty();
@@ -55,7 +57,7 @@ bool Replica::ServeRead(const raft::ReadRequest& request) {
 void Replica::GiveCopy(const CopyRequest& request, CopyDone done) {
   if (!request.piece) return ReadCopy(request, std::move(done));
   pacer_.Run(
-      request.requester, request.piece->bytes_max,
+      BackgroundWork::kSegmentCopy, request.requester, request.piece->bytes_max,
       [this, request, done = std::move(done)]() mutable { ReadCopy(request, std::move(done)); });
 }
 
@@ -64,7 +66,7 @@ void Replica::ReadCopy(const CopyRequest& request, CopyDone done) {
     return std::move(done)(
         MakeError(Errc::kNotLeader, "this broker is not the partition's leader"));
   }
-  const bool is_urgent = !MayDelayCatchUp(request.requester);
+  const bool is_urgent = !pacer_.MayDelay(request.requester);
   const std::optional<CopyRequest::Piece>& piece = request.piece;
   if (!piece) {
     absl::StatusOr<std::string> snapshot = events_.SnapshotForCopy();
@@ -73,7 +75,10 @@ void Replica::ReadCopy(const CopyRequest& request, CopyDone done) {
         CopyReply{storage::EncodeManifest(log_->MakeManifest()), *std::move(snapshot), is_urgent});
   }
   log_->ReadSegment(piece->base_index, piece->position, piece->bytes_max,
-                    [is_urgent, done = std::move(done)](absl::StatusOr<Bytes> bytes) mutable {
+                    [this, owner = lifetime_.token(), follower = request.requester, is_urgent,
+                     done = std::move(done)](absl::StatusOr<Bytes> bytes) mutable {
+                      if (absl::IsNotFound(bytes.status()) && !owner.ended())
+                        pacer_.OnOvertaken(follower);
                       if (!bytes.ok()) return std::move(done)(bytes.status());
                       std::move(done)(CopyReply{std::string(bytes->view()), "", is_urgent});
                     });

@@ -15,8 +15,9 @@
 
 namespace garam {
 
-enum class BackgroundWork { kCopy, kCompaction, kScrubbing, kDeletion };
-inline constexpr size_t kBackgroundWorkKinds = 4;
+// The requests for segments have a timeout, so they do not wait behind the copies of entries.
+enum class BackgroundWork { kCopy, kSegmentCopy, kCompaction, kScrubbing, kDeletion };
+inline constexpr size_t kBackgroundWorkKinds = 5;
 
 class BackgroundBudget {
  public:

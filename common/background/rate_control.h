@@ -36,11 +36,21 @@ class RateControl {
   bool has_slow_writes() const { return has_slow_writes_; }
 
  private:
+  // The writes since the last JudgeLatency.
+  struct Sample {
+    int64_t writes = 0;
+    Duration time{};
+    bool is_background_minimal = true;
+  };
+
+  void AddWrites(const Interval& interval, bool is_background_minimal);
   void JudgeLatency(Duration mean, bool is_background_minimal);
 
   const double rate_min_;
   double spare_rate_ = kUnlimited;  // At least rate_min_.
   double keep_up_rate_ = 0;         // Follows the producers' rate.
+  double recently_used_ = 0;
+  Sample sample_;
   std::optional<Duration> usual_latency_;
   bool has_slow_writes_ = false;
 };

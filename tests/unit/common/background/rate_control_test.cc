@@ -12,10 +12,11 @@ class RateControlTest : public ::testing::Test {
   static constexpr double kRateMin = 16e6;
   static constexpr Duration kUsual = Millis(1);
 
-  // Ends an interval with one write, in which background work has moved `used` bytes per second.
-  void EndInterval(Duration latency, double used) {
-    control_.EndInterval(
-        {.background_bytes = static_cast<int64_t>(used / 10), .writes = 1, .write_time = latency});
+  // Ends an interval in which background work has moved `used` bytes per second.
+  void EndInterval(Duration latency, double used, int64_t writes = 10) {
+    control_.EndInterval({.background_bytes = static_cast<int64_t>(used / 10),
+                          .writes = writes,
+                          .write_time = writes * latency});
   }
   // Lets the control learn the usual latency, and raise the rate to about 87 times its minimum.
   double RaiseRate() {
@@ -47,8 +48,21 @@ TEST_F(RateControlTest, HalvesTheUsedRateAfterSlowWritesAndRaisesItByAQuarter) {
 
 TEST_F(RateControlTest, ForgetsARateThatIsNotUsedBesideProducers) {
   RaiseRate();
-  EndInterval(kUsual, 0);
+  for (int i = 0; i < 20; ++i) EndInterval(kUsual, 0);
   EXPECT_EQ(control_.rate(), 2 * kRateMin);
+}
+
+TEST_F(RateControlTest, RaisesARateThatOnlySomeIntervalsUse) {
+  for (int i = 0; i < 20; ++i) EndInterval(kUsual, i % 4 == 1 ? 4 * control_.rate() : 0);
+  EXPECT_GT(control_.rate(), 10 * kRateMin);
+}
+
+TEST_F(RateControlTest, ASingleWriteLowersTheRateOnlyIfItIsVerySlow) {
+  const double rate = RaiseRate();
+  for (int i = 0; i < 20; ++i) EndInterval(i % 3 == 0 ? 2 * kUsual : kUsual, rate, /*writes=*/1);
+  EXPECT_GT(control_.rate(), rate);
+  EndInterval(20 * kUsual, rate, /*writes=*/1);
+  EXPECT_LT(control_.rate(), rate);
 }
 
 TEST_F(RateControlTest, DoublesTheRateOnceProducersStop) {
