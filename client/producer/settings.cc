@@ -11,6 +11,7 @@
 #include "client/core/record_clients.h"
 #include "common/records/codec_names.h"
 #include "common/status.h"
+#include "common/text/numbers.h"
 
 namespace garam::producer {
 namespace {
@@ -55,6 +56,7 @@ class PropertyReader {
     int64_t min = 0;
     int64_t max = INT32_MAX;
     int64_t accepted = 0;
+    bool rejects_units = false;  // A value such as 1m is an error instead of becoming `min`.
   };
 
   PropertyReader(const client::Properties& properties, std::vector<std::string>& warnings)
@@ -70,31 +72,42 @@ class PropertyReader {
         fmt::format("Invalid value {} for configuration {}: {}", Text(key), key, reason)));
   }
 
-  // The number with which the value begins. Released commands ignored the text after it.
-  std::optional<double> LeadingNumber(std::string_view key) {
+  bool IsInteger(std::string_view key) const {
+    int64_t number = 0;
+    return ParseNumber(Text(key), number);
+  }
+
+  // A value that is not an integer means what it does in release 0.2.0: the number with which it
+  // begins. That number is in KiB for buffer.memory, and only linger.ms may have a fraction.
+  std::optional<double> Number(std::string_view key) {
     const std::string text = Text(key);
+    if (int64_t integer = 0; ParseNumber(text, integer)) return static_cast<double>(integer);
     char* end = nullptr;
-    const double number = std::strtod(text.c_str(), &end);
+    double number = key == "linger.ms" ? std::ceil(std::strtod(text.c_str(), &end))
+                                       : static_cast<double>(std::strtoll(text.c_str(), &end, 0));
     if (end == text.c_str() || !std::isfinite(number)) return std::nullopt;
+    if (key == "buffer.memory") number *= 1024;
     if (*end != '\0') {
-      warnings_.push_back(
-          fmt::format("The value '{}' of configuration {} has text after the number. Using {}.",
-                      text, key, std::string_view(text.c_str(), end)));
+      warnings_.push_back(fmt::format(
+          "The value '{}' of configuration {} is not an integer. Using {}.", text, key, number));
     }
     return number;
   }
 
-  // These leave `value` as it is if the key is not set. A fraction is rounded up.
+  // These leave `value` as it is if the key is not set.
   template <class Integer>
   void Read(std::string_view key, Range range, Integer& value) {
     if (!Has(key)) return;
-    const std::optional<double> number = LeadingNumber(key);
+    const std::optional<double> number = Number(key);
     if (!number) return Reject(key, "Not a number");
     if (*number < static_cast<double>(range.accepted)) {
       return Reject(key, fmt::format("Value must be at least {}", range.accepted));
     }
-    value = static_cast<Integer>(std::clamp(std::ceil(*number), static_cast<double>(range.min),
-                                            static_cast<double>(range.max)));
+    if (range.rejects_units && *number < static_cast<double>(range.min) && !IsInteger(key)) {
+      return Reject(key, "Not an integer");
+    }
+    value = static_cast<Integer>(
+        std::clamp(*number, static_cast<double>(range.min), static_cast<double>(range.max)));
   }
   void Read(std::string_view key, Range range, Duration& value) {
     int64_t ms = 0;
@@ -110,9 +123,10 @@ class PropertyReader {
 
 void ReadLimits(PropertyReader& reader, Settings& settings) {
   reader.Read("batch.size", {}, settings.batch_bytes);
-  reader.Read("buffer.memory", {.min = 1024, .max = int64_t{1} << 50, .accepted = INT64_MIN},
+  reader.Read("buffer.memory",
+              {.min = 1024, .max = int64_t{1} << 50, .accepted = INT64_MIN, .rejects_units = true},
               settings.buffer_bytes);
-  reader.Read("max.request.size", {.min = 1000, .max = kRequestBytesMax},
+  reader.Read("max.request.size", {.min = 1000, .max = kRequestBytesMax, .rejects_units = true},
               settings.request_bytes_max);
   reader.Read("max.in.flight.requests.per.connection", {1, kInFlightMax, 1},
               settings.in_flight_max);
@@ -140,7 +154,8 @@ void ReadTimes(PropertyReader& reader, Settings& settings) {
   Duration& age = settings.metadata_age_max;
   reader.Read("metadata.max.age.ms", {.min = -1, .accepted = -1}, age);
   age = age < Duration() ? kForever : std::max<Duration>(age, Millis(100));
-  reader.Read("transaction.timeout.ms", {.min = 1000, .accepted = 1}, settings.transaction_timeout);
+  reader.Read("transaction.timeout.ms", {.min = 1000, .accepted = 1, .rejects_units = true},
+              settings.transaction_timeout);
   reader.Read("connections.max.idle.ms", {.accepted = INT64_MIN}, settings.idle_max);
   if (settings.idle_max == Duration()) settings.idle_max = kForever;
   Duration& delivery = settings.delivery_timeout;
@@ -161,7 +176,7 @@ void ReadTimes(PropertyReader& reader, Settings& settings) {
 
 // Kafka's producer is idempotent by default, unless another setting rules that out.
 void ReadGuarantees(PropertyReader& reader, Settings& settings) {
-  const std::optional<double> acks = reader.LeadingNumber("acks");
+  const std::optional<double> acks = reader.Number("acks");
   if (acks == 0.0 || acks == 1.0) {
     settings.acks = acks == 1.0 ? 1 : 0;
   } else if (reader.Has("acks") && acks != -1.0 && reader.LowerCase("acks") != "all") {

@@ -82,7 +82,20 @@ TEST(ProducerSettingsTest, TextAfterANumberCausesAWarning) {
   EXPECT_EQ(settings.acks, 1);
   ASSERT_EQ(settings.warnings.size(), 3U);
   EXPECT_EQ(settings.warnings[0],
-            "The value '3;' of configuration retries has text after the number. Using 3.");
+            "The value '3;' of configuration retries is not an integer. Using 3.");
+}
+
+TEST(ProducerSettingsTest, ValuesThatAreNotIntegersKeepTheirReleasedMeaning) {
+  const Settings settings = SettingsWith({{"buffer.memory", "32m"}});
+  EXPECT_EQ(settings.buffer_bytes, 32'768U);
+  EXPECT_THAT(settings.warnings, testing::ElementsAre(HasSubstr("Using 32768.")));
+  EXPECT_EQ(SettingsWith({{"buffer.memory", "0x100"}}).buffer_bytes, 262'144U);
+  EXPECT_EQ(SettingsWith({{"retries", "010"}}).retries, 10);
+  EXPECT_EQ(SettingsWith({{"retries", "1.5"}}).retries, 1);
+  EXPECT_EQ(SettingsWith({{"linger.ms", "1e2"}}).linger, Millis(100));
+  EXPECT_EQ(SettingsWith({{"max.request.size", "2000 # bytes"}}).request_bytes_max, 2000U);
+  EXPECT_THAT(SettingsError({{"max.request.size", "1m"}}), HasSubstr("Not an integer"));
+  EXPECT_THAT(SettingsError({{"transaction.timeout.ms", "60s"}}), HasSubstr("Not an integer"));
 }
 
 TEST(ProducerSettingsTest, OtherValuesOfReleasedCommandsApply) {
