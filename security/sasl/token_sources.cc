@@ -6,6 +6,7 @@
 #include <boost/json/value.hpp>
 #include <chrono>
 #include <cmath>
+#include <future>
 #include <utility>
 
 #include "absl/strings/cord.h"
@@ -26,6 +27,8 @@ constexpr std::string_view kTokenUrlKey = "sasl.oauthbearer.token.endpoint.url";
 constexpr char kTokenOutagePayload[] = "garam/token-outage";
 // A token that expires sooner might reach the broker too late, which would end the client.
 constexpr int64_t kCachedTokenLifetimeMinMs = 1000;
+// After a request has taken this long, logins continue with the cached token.
+constexpr Millis kTokenRefreshWait{500};
 
 // The settings that turn the text of a token into a BearerToken.
 struct TokenReader {
@@ -90,24 +93,47 @@ class EndpointTokens final : public TokenSource {
       : reader_(std::move(reader)), request_(std::move(request)) {}
 
   absl::StatusOr<BearerToken> Obtain(int64_t now_ms) override {
-    const MonoTime begin = SystemClock().Mono();
-    const MutexLock lock(mutex_);
+    const Moment begin{SystemClock().Mono(), now_ms};
+    MutexLock lock(mutex_);
     if (token_ && now_ms < reuse_until_ms_) return *token_;
-    absl::StatusOr<BearerToken> fresh = Request();
-    if (fresh.ok()) {
-      token_ = *std::move(fresh);
-    } else {
-      if (!token_) return fresh;
-      now_ms += std::chrono::ceil<Millis>(SystemClock().Mono() - begin).count();
-      if (token_->expires_at_ms < now_ms + kCachedTokenLifetimeMinMs) {
-        return absl::IsUnavailable(fresh.status()) ? AsTokenOutage(fresh.status()) : fresh.status();
-      }
+    if (!refresh_.valid() || refresh_.wait_for(Duration()) == std::future_status::ready) {
+      refresh_ = std::async(std::launch::async, [this, begin] { return Refresh(begin); });
+      wait_until_ = begin.mono + kTokenRefreshWait;
     }
-    reuse_until_ms_ = now_ms + (token_->expires_at_ms - now_ms) / 2;
+    const std::shared_future<absl::Status> refresh = refresh_;
+    const MonoTime wait_until = wait_until_;
+    lock.Unlock();
+    refresh.wait_until(wait_until);
+    lock.Lock();
+    if (HasUsableToken(CurrentMs(begin))) return *token_;
+    lock.Unlock();
+    RETURN_IF_ERROR(refresh.get());
+    lock.Lock();
     return *token_;
   }
 
  private:
+  // The current time on the wall clock that `earlier` was read from.
+  static int64_t CurrentMs(Moment earlier) {
+    return earlier.wall_ms + std::chrono::ceil<Millis>(SystemClock().Mono() - earlier.mono).count();
+  }
+
+  bool HasUsableToken(int64_t now_ms) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+    return token_ && token_->expires_at_ms >= now_ms + kCachedTokenLifetimeMinMs;
+  }
+
+  absl::Status Refresh(Moment begin) {
+    const absl::StatusOr<BearerToken> fresh = Request();
+    const int64_t now_ms = fresh.ok() ? begin.wall_ms : CurrentMs(begin);
+    const MutexLock lock(mutex_);
+    if (fresh.ok()) token_ = *fresh;
+    if (fresh.ok() || HasUsableToken(now_ms)) {
+      reuse_until_ms_ = now_ms + (token_->expires_at_ms - now_ms) / 2;
+    }
+    const bool is_outage = token_ && absl::IsUnavailable(fresh.status());
+    return is_outage ? AsTokenOutage(fresh.status()) : fresh.status();
+  }
+
   absl::StatusOr<BearerToken> Request() const {
     ASSIGN_OR_RETURN(const ProviderResponse response, AskProvider(request_));
     const boost::json::object body = ParseJsonObject(response.body).value_or(boost::json::object());
@@ -134,6 +160,9 @@ class EndpointTokens final : public TokenSource {
   Mutex mutex_;
   std::optional<BearerToken> token_ ABSL_GUARDED_BY(mutex_);
   int64_t reuse_until_ms_ ABSL_GUARDED_BY(mutex_) = 0;
+  MonoTime wait_until_ ABSL_GUARDED_BY(mutex_);
+  // The last member, because its destructor waits for the thread that uses the others.
+  std::shared_future<absl::Status> refresh_ ABSL_GUARDED_BY(mutex_);
 };
 
 absl::StatusOr<TextMap> BearerExtensionsOf(const JaasModule& module, std::string_view prefix) {

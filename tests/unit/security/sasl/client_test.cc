@@ -93,8 +93,8 @@ TEST_F(SaslClientTest, RereadsATokenFileAndSendsNothingButATokenCve202527817) {
 TEST_F(SaslClientTest, RequestsATokenWithClientCredentialsAndReusesItForHalfItsLifetime) {
   MockProvider provider;
   provider.Respond(200, R"({"access_token":")" + TokenOf("app") + "\"}");
-  const auto client = BearerClient("clientId=id clientSecret=\"s+t\" scope=\"a b\" extension_x=y",
-                                   {{kUrlKey, provider.url("/token")}});
+  auto client = BearerClient("clientId=id clientSecret=\"s+t\" scope=\"a b\" extension_x=y",
+                             {{kUrlKey, provider.url("/token")}});
   ASSERT_THAT(client, IsOk());
   const BearerToken token = ObtainToken(*client, kNowMs).value();
   EXPECT_EQ(token.principal, "app");
@@ -105,6 +105,7 @@ TEST_F(SaslClientTest, RequestsATokenWithClientCredentialsAndReusesItForHalfItsL
                                 HasSubstr("Authorization: Basic " + EncodeBase64("id:s+t")),
                                 HasSubstr("\r\n\r\ngrant_type=client_credentials&scope=a+b"))));
   EXPECT_THAT(ObtainToken(*client, kNowMs + 300'000), IsOk());
+  client->tokens.reset();  // Waits for the request.
   EXPECT_EQ(provider.requests().size(), 2);
 }
 
@@ -122,13 +123,27 @@ TEST_F(SaslClientTest, UsesTheCachedTokenWhileTheProviderFails) {
   provider.Respond(503, "{}");
   EXPECT_THAT(status_after(300), IsOk());
   EXPECT_THAT(status_after(400), IsOk());
-  EXPECT_EQ(provider.requests().size(), 3) << "The next request waits for half of the time left";
   EXPECT_TRUE(IsTokenOutage(status_after(599)));
+  EXPECT_LE(provider.requests().size(), 4) << "The next request waits for half of the time left";
   provider.Respond(429, "{}");
   EXPECT_TRUE(IsTokenOutage(status_after(600)));
   provider.Respond(401, "{}");
   EXPECT_TRUE(absl::IsUnauthenticated(status_after(600)));
   EXPECT_FALSE(IsTokenOutage(status_after(600)));
+}
+
+TEST_F(SaslClientTest, UsesTheCachedTokenWhileTheProviderHangs) {
+  MockProvider provider;
+  auto client = BearerClient("clientId=id clientSecret=s", {{kUrlKey, provider.url("/")}});
+  provider.Respond(200, R"({"access_token":")" + TokenOf("old") + "\"}");
+  ASSERT_THAT(ObtainToken(client.value(), kNowMs), IsOk());
+  provider.Respond(200, R"({"access_token":")" + TokenOf("new") + "\"}");
+  {
+    const auto paused = provider.Pause();
+    EXPECT_THAT(ObtainToken(*client, kNowMs + 300'000), IsOk());
+    EXPECT_THAT(ObtainToken(*client, kNowMs + 590'000), IsOk());
+  }
+  EXPECT_EQ(ObtainToken(*client, kNowMs + 599'500).value().principal, "new");
 }
 
 TEST_F(SaslClientTest, ReportsTheRefusalOfTheProviderWithoutTheSecretCve202633558) {

@@ -66,6 +66,9 @@ class MockProvider {
         fmt::format("HTTP/1.1 {} X\r\nContent-Length: {}\r\n\r\n{}", status, body.size(), body));
   }
 
+  // Responses, and the other calls, wait until the result is destroyed.
+  std::unique_lock<std::mutex> Pause() { return std::unique_lock(mutex_); }
+
   std::vector<std::string> requests() {
     const std::lock_guard lock(mutex_);
     return requests_;
