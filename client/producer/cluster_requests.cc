@@ -24,12 +24,20 @@ constexpr Millis kFirstLookupTimeout{2000};
 // milliseconds.
 constexpr Millis kFirstTransactionBackoff{10};
 
-// Appends the addresses that are not listed yet.
-void AddAddresses(std::vector<client::Endpoint>& addresses,
-                  const kafka::MetadataResponse& cluster) {
+std::vector<client::Endpoint> BrokerAddresses(const kafka::MetadataResponse& cluster) {
+  std::vector<client::Endpoint> addresses;
+  addresses.reserve(cluster.brokers.size());
   for (const auto& broker : cluster.brokers) {
-    client::Endpoint address{broker.host, static_cast<uint16_t>(broker.port)};
-    if (std::ranges::count(addresses, address) == 0) addresses.push_back(std::move(address));
+    addresses.push_back({broker.host, static_cast<uint16_t>(broker.port)});
+  }
+  return addresses;
+}
+
+// Appends the addresses that are missing.
+void AddAddresses(std::vector<client::Endpoint>& addresses,
+                  const std::vector<client::Endpoint>& more) {
+  for (const client::Endpoint& address : more) {
+    if (std::ranges::count(addresses, address) == 0) addresses.push_back(address);
   }
 }
 
@@ -120,13 +128,16 @@ absl::Status ClusterLookups::OnAttempt(const absl::Status& status) {
 
 absl::Status ClusterLookups::OnAuthenticationError(const absl::Status& status) {
   const client::Endpoint address = client_->settings().bootstrap.front();
-  rejecting_.insert(address);
+  const bool is_repeated = !rejecting_.insert(address).second;
   const auto is_rejecting = [this](const auto& each) { return rejecting_.contains(each); };
-  if (!has_response_ || std::ranges::all_of(addresses_, is_rejecting)) return status;
+  if (!has_response_ || is_repeated || std::ranges::all_of(addresses_, is_rejecting)) return status;
   const std::string message(status.message());
   warn_(fmt::format("Skipping the address {}: {}", address.ToString(), message));
   std::ranges::rotate(addresses_, std::ranges::find(addresses_, address));
   SwitchBroker();
+  // An address that may belong to another listener must not end the producer while brokers restart.
+  if (!listed_.empty() && std::ranges::count(listed_, address) == 0)
+    std::erase(addresses_, address);
   return client::KafkaError(kafka::ErrorCode::kNetworkException, message);
 }
 
@@ -138,14 +149,19 @@ void ClusterLookups::SwitchBroker() {
 absl::StatusOr<kafka::MetadataResponse> ClusterLookups::Metadata() {
   auto metadata = client::LookUpTopic(Connect(), settings_.topic, /*may_create=*/true);
   RETURN_IF_ERROR(OnAttempt(metadata.status()));
-  // Forget the brokers that have left, and keep the order of the others.
-  std::vector<client::Endpoint> current = settings_.client.bootstrap;
-  AddAddresses(current, *metadata);
-  std::erase_if(addresses_,
-                [&](const auto& each) { return std::ranges::count(current, each) == 0; });
-  AddAddresses(addresses_, *metadata);
+  UpdateAddresses(*metadata);
   if (reads_topic_limit_) RETURN_IF_ERROR(OnAttempt(ReadTopicLimit()));
   return metadata;
+}
+
+// Forgets the brokers that have left, and keeps the order of the others.
+void ClusterLookups::UpdateAddresses(const kafka::MetadataResponse& cluster) {
+  listed_ = BrokerAddresses(cluster);
+  std::vector<client::Endpoint> current = settings_.client.bootstrap;
+  AddAddresses(current, listed_);
+  std::erase_if(addresses_,
+                [&](const auto& each) { return std::ranges::count(current, each) == 0; });
+  AddAddresses(addresses_, current);
 }
 
 absl::Status ClusterLookups::ReadTopicLimit() {
@@ -186,7 +202,7 @@ absl::StatusOr<ProducerStamp> TransactionCoordinator::Initialize() {
   ASSIGN_OR_RETURN(const auto cluster, first.Cluster());
   // Another bootstrap address may have the wrong protocol, which would end the producer.
   retrying.bootstrap = {first.settings().bootstrap.front()};
-  AddAddresses(retrying.bootstrap, cluster);
+  AddAddresses(retrying.bootstrap, BrokerAddresses(cluster));
   client_.emplace(std::move(retrying), network_, silent);
   ASSIGN_OR_RETURN(producer_, InitProducerId(*client_, settings_));
   return producer_;

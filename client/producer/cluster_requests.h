@@ -19,7 +19,8 @@
 namespace garam::producer {
 
 // Each call makes one attempt. After a failed attempt, the next goes to another broker. Once a
-// broker has responded, an authentication error is retriable until every address has returned one.
+// broker has responded, an authentication error is retriable until every address has returned one,
+// or one broker has returned two without a response from another in between.
 class ClusterLookups {
  public:
   // `warn` is called about unreachable brokers only until one has responded.
@@ -34,12 +35,15 @@ class ClusterLookups {
   absl::StatusOr<ProducerStamp> NewProducerId();
   // Leaves a broker whose metadata may be stale.
   void SwitchBroker();
+  // The bootstrap addresses and those of the listed brokers.
+  const std::vector<client::Endpoint>& addresses() const { return addresses_; }
 
  private:
   client::Client& Connect();
   // Returns the status for the caller.
   absl::Status OnAttempt(const absl::Status& status);
   absl::Status OnAuthenticationError(const absl::Status& status);
+  void UpdateAddresses(const kafka::MetadataResponse& cluster);
   // Fails only if another attempt may succeed.
   absl::Status ReadTopicLimit();
 
@@ -47,6 +51,7 @@ class ClusterLookups {
   client::Network& network_;
   const client::Client::Warn warn_;
   std::vector<client::Endpoint> addresses_;
+  std::vector<client::Endpoint> listed_;  // The brokers in the last metadata.
   std::set<client::Endpoint> rejecting_;  // With an authentication error since the last response.
   bool reads_topic_limit_;
   std::optional<size_t> topic_limit_bytes_;

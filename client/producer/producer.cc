@@ -23,7 +23,6 @@
 namespace garam::producer {
 namespace {
 
-constexpr Millis kRejectionSearchTimeout{1000};
 constexpr Millis kFlushStep{1000};
 constexpr Millis kExpiryIntervalMin{10};
 constexpr Millis kExpiryIntervalMax{1000};
@@ -132,6 +131,7 @@ class ThreadedProducer final : public Producer {
   std::condition_variable reportable_;  // There are finished records or warnings.
   Accumulator accumulator_ ABSL_GUARDED_BY(mutex_);
   std::map<int32_t, Leader> leaders_ ABSL_GUARDED_BY(mutex_);
+  std::vector<client::Endpoint> addresses_ ABSL_GUARDED_BY(mutex_) = settings_.client.bootstrap;
   // The calls that wait for released_. Meanwhile batches do not linger.
   size_t blocked_sends_ ABSL_GUARDED_BY(mutex_) = 0;
   size_t flushes_ ABSL_GUARDED_BY(mutex_) = 0;
@@ -140,6 +140,7 @@ class ThreadedProducer final : public Producer {
   bool is_closing_ ABSL_GUARDED_BY(mutex_) = false;
   std::atomic<size_t> reported_failures_ = 0;
 
+  RejectionSearch search_{settings_, network_};  // Used only by the thread of rejections_.
   RejectionWatch rejections_;
   std::thread control_thread_;
   std::thread expiry_thread_;
@@ -180,20 +181,17 @@ ThreadedProducer::~ThreadedProducer() {
 }
 
 RejectionWatch::Options ThreadedProducer::WatchOptions() {
-  client::ClientSettings brief = settings_.client;
-  brief.request_timeout = brief.api_timeout = kRejectionSearchTimeout;
-  const auto client = std::make_shared<client::Client>(brief, network_, [](std::string_view) {});
   return {.has_records =
               [this] {
                 const MutexLock lock(mutex_);
                 return accumulator_.pending() > 0;
               },
           .find =
-              [this, client, checks_in_sync = settings_.acks == -1]() mutable {
-                absl::StatusOr<Rejections> found =
-                    FindRejections(*client, settings_.topic, checks_in_sync);
-                if (found.ok() && found->is_config_denied) checks_in_sync = false;
-                return found;
+              [this] {
+                MutexLock lock(mutex_);
+                std::vector<client::Endpoint> addresses = addresses_;
+                lock.Unlock();
+                return search_.Find(std::move(addresses));
               },
           .warn = [this](std::string_view line) { Warn(line); }};
 }
@@ -365,6 +363,7 @@ void ThreadedProducer::LookUpMetadata(ClusterLookups& lookups) {
                      std::string(metadata.status().message())));
   }
   mutex_.Lock();
+  addresses_ = lookups.addresses();
   if (const auto bytes = lookups.topic_limit_bytes()) accumulator_.SetTopicLimit(*bytes);
   accumulator_.OnMetadata(metadata, Now());
 }

@@ -15,6 +15,7 @@
 namespace garam::producer {
 namespace {
 
+constexpr Millis kRejectionSearchTimeout{1000};
 constexpr std::chrono::seconds kRejectionCheckInterval{1};
 // A producer that makes progress may still have records for a partition that rejects them.
 constexpr int kChecksPerBusySearch = 10;
@@ -74,6 +75,23 @@ absl::StatusOr<Rejections> FindRejections(client::Client& client, const std::str
         fmt::format("NOT_ENOUGH_REPLICAS: partition {} {}", name.ToString(), cause));
   }
   return rejections;
+}
+
+absl::StatusOr<Rejections> RejectionSearch::Find(std::vector<client::Endpoint> addresses) {
+  std::erase_if(addresses, [this](const auto& each) { return skipped_.contains(each); });
+  if (addresses.empty()) return client::KafkaError(kafka::ErrorCode::kNetworkException);
+  if (!client_ || !std::ranges::is_permutation(addresses, client_->settings().bootstrap)) {
+    client::ClientSettings brief = settings_.client;
+    brief.bootstrap = std::move(addresses);
+    brief.request_timeout = brief.api_timeout = kRejectionSearchTimeout;
+    client_.emplace(std::move(brief), network_, [](std::string_view) {});
+  }
+  absl::StatusOr<Rejections> found = FindRejections(*client_, settings_.topic, checks_in_sync_);
+  if (found.ok() && found->is_config_denied) checks_in_sync_ = false;
+  if (client::IsAuthenticationError(found.status())) {
+    skipped_.insert(client_->settings().bootstrap.front());
+  }
+  return found;
 }
 
 RejectionWatch::RejectionWatch(Options options)

@@ -8,6 +8,8 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <thread>
@@ -15,6 +17,7 @@
 
 #include "absl/status/statusor.h"
 #include "client/core/client.h"
+#include "client/producer/settings.h"
 #include "common/mutex.h"
 
 namespace garam::producer {
@@ -31,7 +34,28 @@ struct Rejections {
 absl::StatusOr<Rejections> FindRejections(client::Client& client, const std::string& topic,
                                           bool checks_in_sync);
 
-// Calls FindRejections while a producer's records are waiting.
+// Calls FindRejections with a short timeout. It repeats neither a rejected login nor a denied
+// request.
+//
+// Threads:   one.
+// Ownership: the settings and the network must outlive it.
+class RejectionSearch {
+ public:
+  RejectionSearch(const Settings& settings, client::Network& network)
+      : settings_(settings), network_(network), checks_in_sync_(settings.acks == -1) {}
+
+  // Asks any of `addresses`.
+  absl::StatusOr<Rejections> Find(std::vector<client::Endpoint> addresses);
+
+ private:
+  const Settings& settings_;
+  client::Network& network_;
+  bool checks_in_sync_;
+  std::set<client::Endpoint> skipped_;  // These have returned an authentication error.
+  std::optional<client::Client> client_;
+};
+
+// Searches for rejections while a producer's records are waiting.
 //
 // Threads: any. The functions in Options run on the watch's own thread, so that a slow broker does
 //          not delay delivery reports.

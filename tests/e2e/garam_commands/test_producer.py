@@ -99,6 +99,18 @@ def test_a_signal_ends_the_command_although_nobody_reads_the_reports(healthy, tm
         assert "not written" not in producer.stderr.read()
 
 
+def test_rejected_writes_are_explained_after_the_bootstrap_broker_has_died(three, tmp_path):
+    three.create_topic("strict", 1, configs={"min.insync.replicas": "3"})
+    (tmp_path / "config").write_text("")
+    with start_producer(f"{three[1].host}:{three[1].port}", "strict", tmp_path / "config",
+                        stdin=subprocess.PIPE, stderr=subprocess.PIPE) as producer:
+        print("first", file=producer.stdin, flush=True)
+        assert producer.stdout.readline()
+        three[1].kill()
+        eventually(lambda: len(three.metadata(["strict"]).topics["strict"].partitions[0].isr) == 2)
+        assert "error: NOT_ENOUGH_REPLICAS: partition strict-0 has 2" in producer.communicate("no\n", timeout=WAIT)[1]
+
+
 def test_an_oversized_compressed_record_loses_no_other_without_acks(healthy, tmp_path):
     healthy.create_topic("mixed", 1, configs={"max.message.bytes": "1000"})
     valid = [str(number) for number in range(2000)]

@@ -79,5 +79,27 @@ TEST_F(ClusterLookupsTest, TheWrongProtocolIsAnErrorBeforeAResponse) {
   EXPECT_TRUE(client::IsAuthenticationError(Start().Metadata().status()));
 }
 
+TEST_F(ClusterLookupsTest, AnAuthenticationErrorIsFinalAlthoughAnAddressIsDown) {
+  ClusterLookups lookups = Start();
+  EXPECT_THAT(lookups.Metadata(), IsOk());
+  network_.down = {"other"};
+  network_.only_tls = {"b1"};
+  lookups.SwitchBroker();
+  EXPECT_EQ(client::CodeOf(lookups.Metadata().status()), ErrorCode::kNetworkException);
+  EXPECT_TRUE(client::IsAuthenticationError(lookups.Metadata().status()));
+}
+
+TEST_F(ClusterLookupsTest, AnAddressWithTheWrongProtocolIsTriedOnceWhileTheBrokersAreDown) {
+  network_.only_tls = {"other"};
+  ClusterLookups lookups = Start();
+  EXPECT_THAT(lookups.Metadata(), IsOk());
+  network_.down = {"b1"};
+  for (int i = 0; i < 5; ++i)
+    EXPECT_FALSE(client::IsAuthenticationError(lookups.Metadata().status()));
+  EXPECT_EQ(std::ranges::count(network_.connected, "other:9092"), 1);
+  network_.down.clear();
+  EXPECT_THAT(lookups.Metadata(), IsOk());
+}
+
 }  // namespace
 }  // namespace garam::producer

@@ -74,5 +74,14 @@ TEST_F(RejectionsTest, ADeniedConfigurationIsReportedAndHidesNoReadOnlyPartition
   EXPECT_THAT(found.errors, testing::ElementsAre(testing::Key(1)));
 }
 
+TEST_F(RejectionsTest, ASearchSkipsAnAddressAfterAnAuthenticationError) {
+  const Settings settings{.topic = "t"};
+  RejectionSearch search(settings, network_);
+  network_.only_tls = {"b1"};
+  EXPECT_TRUE(client::IsAuthenticationError(search.Find({{"b1", 9092}}).status()));
+  EXPECT_EQ(search.Find({{"b1", 9092}, {"b2", 9092}}).value().errors.size(), 3U);
+  EXPECT_EQ(std::ranges::count(network_.connected, "b1:9092"), 1);
+}
+
 }  // namespace
 }  // namespace garam::producer
