@@ -1,4 +1,5 @@
 // Runs `garam`, or a kafka-* command if that is the program's name or its first argument.
+#include <fcntl.h>
 #include <unistd.h>
 
 #include <cstdlib>
@@ -12,7 +13,16 @@
 namespace garam::cli {
 namespace {
 
+// Otherwise, a socket would get the descriptor of a closed standard stream. The replacement is open
+// in the wrong direction, so that using the stream still fails.
+void ReserveClosedStreams() {
+  for (const int stream : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) {
+    if (fcntl(stream, F_GETFD) < 0) open("/dev/null", stream == STDIN_FILENO ? O_WRONLY : O_RDONLY);
+  }
+}
+
 int Main(int count, char** values) {
+  ReserveClosedStreams();
   std::string name = values[0];
   name = name.substr(name.rfind('/') + 1);
   std::vector<std::string> arguments(values + 1, values + count);

@@ -29,19 +29,20 @@ std::vector<string_view> Split(string_view text, string_view separator) {
 }  // namespace
 
 absl::Status LineSplitter::ReadByteOrderMark() {
-  using Traits = std::streambuf::traits_type;
   for (const string_view mark : {kUtf8Mark, kUtf16LittleMark, kUtf16BigMark}) {
     // Read byte by byte: the first line of interactive input may be shorter than a mark.
     for (const char byte : mark) {
-      if (in_->sgetc() != Traits::to_int_type(byte)) break;
-      line_start_ += Traits::to_char_type(in_->sbumpc());
+      if (Peek() != byte) break;
+      line_start_ += byte;
+      in_->sbumpc();
     }
     if (!line_start_.empty()) break;
   }
   if (line_start_ == kUtf8Mark) line_start_.clear();
   if (line_start_ != kUtf16LittleMark && line_start_ != kUtf16BigMark) return absl::OkStatus();
   std::string bytes = std::exchange(line_start_, {});
-  bytes.append(std::istreambuf_iterator<char>(in_), std::istreambuf_iterator<char>());
+  while (Refill()) bytes += std::exchange(unread_, {});
+  if (!status_.ok()) return absl::OkStatus();
   ASSIGN_OR_RETURN(std::string text, DecodeText(bytes));
   decoded_.str(std::move(text));
   in_ = &decoded_;
@@ -63,11 +64,23 @@ bool LineSplitter::Next(std::string& line) {
     unread_.remove_prefix(1);
     return true;
   }
-  return !line.empty();
+  return !line.empty() && status_.ok();
+}
+
+std::optional<char> LineSplitter::Peek() {
+  using Traits = std::streambuf::traits_type;
+  if (!status_.ok()) return std::nullopt;
+  try {
+    const Traits::int_type byte = in_->sgetc();
+    if (byte != Traits::eof()) return Traits::to_char_type(byte);
+  } catch (const std::ios_base::failure& error) {
+    status_ = absl::DataLossError("cannot read the input: " + error.code().message());
+  }
+  return std::nullopt;
 }
 
 bool LineSplitter::Refill() {
-  if (in_->sgetc() == std::streambuf::traits_type::eof()) return false;
+  if (!Peek()) return false;
   const auto available = std::clamp<std::streamsize>(in_->in_avail(), 1, std::ssize(buffer_));
   unread_ = {buffer_.data(), static_cast<size_t>(in_->sgetn(buffer_.data(), available))};
   return !unread_.empty();

@@ -29,10 +29,14 @@ class LineSplitter {
   // end and decoded like common/text/text_file.h. Input without a mark is not converted.
   absl::Status ReadByteOrderMark();
 
-  // False at the end of the input.
+  // False at the end of the input, or after a read error, which discards an incomplete line.
   bool Next(std::string& line);
+  // The read error, if any. No other call returns it.
+  const absl::Status& status() const { return status_; }
 
  private:
+  // Waits for the next byte without consuming it. Nothing at the end or after a read error.
+  std::optional<char> Peek();
   // Reads the bytes that are available, and waits only for the first. False at the end.
   bool Refill();
 
@@ -42,6 +46,7 @@ class LineSplitter {
   std::stringbuf decoded_;   // The decoded UTF-16 input; `in_` then points to it.
   std::string line_start_;   // Bytes that were read as the prefix of a mark, but are data.
   bool was_return_ = false;
+  absl::Status status_;
 };
 
 class LineParser {

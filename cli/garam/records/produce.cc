@@ -140,7 +140,7 @@ absl::Status SendJsonLines(LineSplitter& lines, const std::string& source, const
     }
     send(parsed->Get());
   }
-  return absl::OkStatus();
+  return lines.status();
 }
 
 absl::Status SendLines(const Options& options, std::istream& in, const Send& send) {
@@ -167,7 +167,7 @@ absl::Status SendLines(const Options& options, std::istream& in, const Send& sen
     }
     send(*record);
   }
-  return absl::OkStatus();
+  return lines.status();
 }
 
 absl::Status SendAll(Session& session, const std::string& file_text, const Send& send) {

@@ -78,6 +78,7 @@ absl::StatusOr<std::string> ReadPasswordText(Session& session) {
     LineSplitter lines(session.invocation().in);
     RETURN_IF_ERROR(lines.ReadByteOrderMark());
     lines.Next(line);
+    RETURN_IF_ERROR(lines.status());
   }
   absl::StatusOr<std::string> text = DecodeText(line);
   if (text.ok()) return text;

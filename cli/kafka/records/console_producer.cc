@@ -167,6 +167,7 @@ absl::Status SendLines(Invocation& invocation, LineParser& parser, producer::Pro
     status = record.ok() ? send(*record) : record.status();
   }
   producer.Flush();
+  status.Update(lines.status());
   return status;
 }
 

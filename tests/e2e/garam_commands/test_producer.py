@@ -111,6 +111,16 @@ def test_rejected_writes_are_explained_after_the_bootstrap_broker_has_died(three
         assert "error: NOT_ENOUGH_REPLICAS: partition strict-0 has 2" in producer.communicate("no\n", timeout=WAIT)[1]
 
 
+def test_unreadable_input_is_an_error(healthy):
+    healthy.create_topic("empty", 1)
+    for command in ("produce empty --brokers", "produce empty --from-json --brokers", "user create anna --brokers",
+                    "kafka-console-producer --topic empty --bootstrap-server"):
+        for redirection in ("< /", "<&-"):
+            ended = subprocess.run(["sh", "-c", f'exec "$0" {command} "$1" {redirection}', garam_tools.program(),
+                                    healthy.bootstrap()], capture_output=True, text=True, timeout=WAIT, check=False)
+            assert ended.returncode == 1 and "cannot read the input" in ended.stderr, ended
+
+
 def test_an_oversized_compressed_record_loses_no_other_without_acks(healthy, tmp_path):
     healthy.create_topic("mixed", 1, configs={"max.message.bytes": "1000"})
     valid = [str(number) for number in range(2000)]

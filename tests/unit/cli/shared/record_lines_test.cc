@@ -52,6 +52,19 @@ absl::StatusOr<std::vector<std::string>> SplitAfterMark(const std::string& bytes
   return lines;
 }
 
+TEST(LineSplitter, AReadErrorDiscardsTheIncompleteLine) {
+  struct FailingAtTheEnd final : std::stringbuf {
+    using std::stringbuf::stringbuf;
+    int_type underflow() override { throw std::ios_base::failure("read"); }
+  } input("whole\npart");
+  std::istream in(&input);
+  LineSplitter splitter(in);
+  std::string line;
+  EXPECT_TRUE(splitter.Next(line));
+  EXPECT_FALSE(splitter.Next(line));
+  EXPECT_TRUE(absl::IsDataLoss(splitter.status()));
+}
+
 TEST(LineSplitter, DecodesByTheByteOrderMark) {
   // U+0A0D holds the bytes of both line ends in UTF-16.
   for (const std::string& bytes :
