@@ -141,16 +141,25 @@ absl::Status ClusterLookups::OnAuthenticationError(const absl::Status& status) {
   return client::KafkaError(kafka::ErrorCode::kNetworkException, message);
 }
 
+void ClusterLookups::ShortenTimeout(MonoTime lookup_began) {
+  if (awaits_producer_id_) return;
+  const Millis needed = std::chrono::ceil<Millis>(network_.Now() - lookup_began);
+  timeout_ = std::clamp(2 * needed, kFirstLookupTimeout, timeout_);
+  client_->SetApiTimeout(timeout_);
+}
+
 void ClusterLookups::SwitchBroker() {
   std::ranges::rotate(addresses_, addresses_.begin() + 1);
   client_.reset();
 }
 
 absl::StatusOr<kafka::MetadataResponse> ClusterLookups::Metadata() {
+  const MonoTime begin = network_.Now();
   auto metadata = client::LookUpTopic(Connect(), settings_.topic, /*may_create=*/true);
   RETURN_IF_ERROR(OnAttempt(metadata.status()));
   UpdateAddresses(*metadata);
   if (reads_topic_limit_) RETURN_IF_ERROR(OnAttempt(ReadTopicLimit()));
+  ShortenTimeout(begin);
   return metadata;
 }
 
@@ -183,7 +192,10 @@ absl::Status ClusterLookups::ReadTopicLimit() {
 
 absl::StatusOr<ProducerStamp> ClusterLookups::NewProducerId() {
   absl::StatusOr<ProducerStamp> producer = InitProducerId(Connect(), settings_);
-  if (!producer.ok()) {
+  awaits_producer_id_ = !producer.ok();
+  if (producer.ok()) {
+    ShortenTimeout(attempt_began_);
+  } else {
     producer = OnAttempt(producer.status());
     if (client_) SwitchBroker();  // This broker may be cut off from the controller.
   }

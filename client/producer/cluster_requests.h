@@ -43,6 +43,8 @@ class ClusterLookups {
   // Returns the status for the caller.
   absl::Status OnAttempt(const absl::Status& status);
   absl::Status OnAuthenticationError(const absl::Status& status);
+  // Call it after a lookup has succeeded.
+  void ShortenTimeout(MonoTime lookup_began);
   void UpdateAddresses(const kafka::MetadataResponse& cluster);
   // Fails only if another attempt may succeed.
   absl::Status ReadTopicLimit();
@@ -56,6 +58,7 @@ class ClusterLookups {
   bool reads_topic_limit_;
   std::optional<size_t> topic_limit_bytes_;
   Millis timeout_;
+  bool awaits_producer_id_ = false;  // That lookup may need more time than those in between.
   std::optional<client::Client> client_;
   MonoTime attempt_began_{};
   bool has_response_ = false;

@@ -101,5 +101,20 @@ TEST_F(ClusterLookupsTest, AnAddressWithTheWrongProtocolIsTriedOnceWhileTheBroke
   EXPECT_THAT(lookups.Metadata(), IsOk());
 }
 
+TEST_F(ClusterLookupsTest, TheTimeoutGrowsInAnOutageAndShrinksAfterIt) {
+  ClusterLookups lookups = Start();
+  const auto time_to_fail = [&] {
+    network_.delays = {{"b1", Millis(60'000)}, {"other", Millis(60'000)}};
+    const MonoTime begin = network_.now;
+    EXPECT_EQ(client::CodeOf(lookups.Metadata().status()), ErrorCode::kRequestTimedOut);
+    network_.delays.clear();
+    return network_.now - begin;
+  };
+  EXPECT_EQ(time_to_fail(), Millis(2000));
+  EXPECT_EQ(time_to_fail(), Millis(4000));
+  EXPECT_THAT(lookups.Metadata(), IsOk());
+  EXPECT_EQ(time_to_fail(), Millis(2000));
+}
+
 }  // namespace
 }  // namespace garam::producer
