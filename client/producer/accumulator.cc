@@ -216,7 +216,8 @@ std::set<int32_t> Accumulator::LeadersWithRecords() const {
 }
 
 bool Accumulator::HasRoomInFlight(int32_t broker) const {
-  return brokers_.at(broker).in_flight.size() < settings_.in_flight_max;
+  // Requests end in order, so one with acks=0 cannot follow one that awaits its response.
+  return brokers_.at(broker).in_flight.size() < (settings_.acks == 0 ? 1 : settings_.in_flight_max);
 }
 
 MonoTime Accumulator::ReadyAt(int32_t broker, bool may_linger) const {
@@ -249,16 +250,18 @@ Accumulator::Request Accumulator::TakeRequest(int32_t broker, MonoTime now) {
 
 int16_t Accumulator::AcksOfNewestRequest(int32_t broker) const {
   if (settings_.acks != 0) return settings_.acks;
-  const std::deque<Request>& in_flight = brokers_.at(broker).in_flight;
-  // Requests end in order, so one behind a request that awaits its response needs a response too.
-  if (!topic_limit_bytes_ || in_flight.size() > 1) return 1;
-  const size_t bytes_max = settings_.compression.codec == Compression::kNone
-                               ? *topic_limit_bytes_
-                               : BatchBytesWithin(*topic_limit_bytes_);
-  for (const QueuedBatch* const batch : in_flight.back()) {
-    if (batch->records.size_bytes() > bytes_max) return 1;
+  for (const QueuedBatch* const batch : brokers_.at(broker).in_flight.back()) {
+    if (MayBeTooLarge(*batch)) return 1;
   }
   return 0;
+}
+
+bool Accumulator::MayBeTooLarge(const QueuedBatch& batch) const {
+  const size_t bytes = batch.records.size_bytes();
+  if (!topic_limit_bytes_)
+    return bytes > partitions_[static_cast<size_t>(batch.partition)].SafeBytes();
+  if (settings_.compression.codec == Compression::kNone) return bytes > *topic_limit_bytes_;
+  return bytes > BatchBytesWithin(*topic_limit_bytes_);
 }
 
 bool Accumulator::OnResponse(int32_t broker, const kafka::ProduceResponse& response, MonoTime now) {
@@ -304,7 +307,9 @@ void Accumulator::OnDisconnected(int32_t broker, const absl::Status& status, Mon
   from.not_before = now + settings_.reconnect.After(++from.failures);
   metadata_schedule_.Hasten();
   for (PartitionQueue& queue : partitions_) {
-    if (queue.leader() == broker && !queue.is_empty()) queue.set_last_error(status);
+    if (queue.leader() != broker) continue;
+    if (!queue.is_empty()) queue.set_last_error(status);
+    if (settings_.acks == 0) queue.ResetSafeBytes();  // The topic's limit may have been lowered.
   }
   for (const Request& request : std::exchange(from.in_flight, {})) {
     for (QueuedBatch* const batch : request) OnResult(broker, *batch, status, -1, now);

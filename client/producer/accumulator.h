@@ -121,6 +121,7 @@ class Accumulator {
   void FailWaiting(const absl::Status& status);
   void FailUnassigned(const absl::Status& status, MonoTime created_max = MonoTime::max());
   void ExpireUpTo(MonoTime created_max, PartitionQueue& queue);
+  bool MayBeTooLarge(const QueuedBatch& batch) const;
   absl::Status ExpiredError(const absl::Status& last_error) const;
   absl::Status NoPartitionError(int32_t partition) const;
   // Returns the same as OnResponse.

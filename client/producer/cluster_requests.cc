@@ -182,10 +182,10 @@ absl::Status ClusterLookups::ReadTopicLimit() {
   }
   reads_topic_limit_ = false;  // Most likely, the user lacks the right DescribeConfigs.
   if (settings_.acks == 0) {
-    warn_(fmt::format(
-        "Cannot read max.message.bytes of topic {}. Using acks=1 instead of acks=0, so that a "
-        "larger batch is not lost. Cause: {}",
-        settings_.topic, std::string(bytes.status().message())));
+    warn_(
+        fmt::format("Cannot read max.message.bytes of topic {}. Using acks=1 instead of acks=0 for "
+                    "batches that may be too large. Cause: {}",
+                    settings_.topic, std::string(bytes.status().message())));
   }
   return absl::OkStatus();
 }

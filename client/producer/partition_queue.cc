@@ -48,19 +48,21 @@ void PartitionQueue::SetLeader(int32_t leader, int32_t epoch) {
   leader_epoch_ = epoch;
 }
 
+size_t PartitionQueue::SafeBytes() const {
+  // The size before compression does not tell whether a batch is larger than an acknowledged one.
+  if (!knows_limit_ && settings_.compression.codec != Compression::kNone) return 0;
+  return acknowledged_bytes_max_;
+}
+
 std::optional<size_t> PartitionQueue::NextIndex() const {
   if (leader_ < 0 || needs_producer_id()) return std::nullopt;
   if (settings_.is_transactional() && !is_in_transaction_) return std::nullopt;
   if (in_flight_ > 0 && (!is_pipelining_ || in_flight_to_ != leader_)) return std::nullopt;
-  // The size before compression does not tell whether a batch is larger than an acknowledged one.
-  const size_t safe_bytes = knows_limit_ || settings_.compression.codec == Compression::kNone
-                                ? acknowledged_bytes_max_
-                                : 0;
   size_t index = 0;
   for (const QueuedBatch& batch : batches_) {
     if (batch.state == State::kWaiting) return index;
     const bool may_be_split = batch.state == State::kInFlight && batch.records.count() > 1 &&
-                              batch.records.size_bytes() > safe_bytes;
+                              batch.records.size_bytes() > SafeBytes();
     if (may_be_split && !settings_.is_idempotent) break;
     if (++index == settings_.in_flight_max) break;
   }
@@ -138,7 +140,7 @@ bool PartitionQueue::OnError(QueuedBatch& batch, MonoTime now) {
   const ErrorCode code = client::CodeOf(batch.status);
   if (IsTooLarge(code) && batch.records.count() > 1) {
     LimitBatchBytes(batch.records.size_bytes() / 2);
-    acknowledged_bytes_max_ = 0;
+    ResetSafeBytes();
     return true;
   }
   if (code == ErrorCode::kOutOfOrderSequenceNumber || code == ErrorCode::kUnknownProducerId) {

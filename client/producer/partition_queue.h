@@ -66,6 +66,10 @@ class PartitionQueue {
     LimitBatchBytes(bytes);
   }
 
+  // The batch size up to which acknowledgements have shown that the topic accepts a batch.
+  size_t SafeBytes() const;
+  void ResetSafeBytes() { acknowledged_bytes_max_ = 0; }
+
   // Both are -1 while they are unknown.
   int32_t leader() const { return leader_; }
   int32_t leader_epoch() const { return leader_epoch_; }

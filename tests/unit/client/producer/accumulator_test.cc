@@ -69,6 +69,13 @@ class AccumulatorTest : public testing::Test {
     return requests;
   }
 
+  // Sends a record to broker 1, and returns the acks of the request.
+  int16_t AcksFor(size_t bytes) {
+    Append(0, 1, bytes);
+    accumulator_->TakeRequest(1, now_);
+    return accumulator_->AcksOfNewestRequest(1);
+  }
+
   kafka::ProduceResponse ResponseWith(ErrorCode code) const {
     kafka::ProduceResponse response;
     auto& topic = response.responses.emplace_back();
@@ -256,21 +263,30 @@ TEST_F(AccumulatorTest, WithoutAcksABatchThatMayBeTooLargeGetsAResponse) {
   settings_.is_idempotent = false;
   settings_.compression = DefaultPacking(Compression::kLz4);
   Start({1});
-  const auto acks_for = [this](size_t bytes) {
-    Append(0, 1, bytes);
-    accumulator_->TakeRequest(1, now_);
-    return accumulator_->AcksOfNewestRequest(1);
-  };
-  EXPECT_EQ(acks_for(100), 1) << "The limit is unknown";
+  EXPECT_EQ(AcksFor(100), 1) << "The limit is unknown";
   Respond(1);
   accumulator_->SetTopicLimit(1000);
-  EXPECT_EQ(acks_for(900), 1) << "Compression may add bytes";
-  EXPECT_EQ(acks_for(100), 1) << "An earlier request awaits its response";
+  EXPECT_EQ(AcksFor(900), 1) << "Compression may add bytes";
+  Append(0, 1);
+  now_ += settings_.linger;
+  EXPECT_FALSE(IsDue(1)) << "A request behind that one would need a response too, and so on";
   Respond(1, ErrorCode::kMessageTooLarge);
+  EXPECT_EQ(AcksFor(100), 0);
+  EXPECT_THAT(Finished(), ElementsAre(ErrorCode::kNone, ErrorCode::kMessageTooLarge));
+}
+
+TEST_F(AccumulatorTest, WithoutAcksAnAcknowledgedSizeReplacesAnUnknownLimit) {
+  settings_.acks = 0;
+  settings_.is_idempotent = false;
+  Start({1});
+  EXPECT_EQ(AcksFor(200), 1);
   Respond(1);
-  EXPECT_EQ(acks_for(100), 0);
-  EXPECT_THAT(Finished(),
-              ElementsAre(ErrorCode::kNone, ErrorCode::kMessageTooLarge, ErrorCode::kNone));
+  EXPECT_EQ(AcksFor(200), 0);
+  accumulator_->OnWritten(1, now_);
+  EXPECT_EQ(AcksFor(201), 1);
+  Respond(1);
+  accumulator_->OnDisconnected(1, client::KafkaError(ErrorCode::kNetworkException), now_);
+  EXPECT_EQ(AcksFor(200), 1);
 }
 
 TEST_F(AccumulatorTest, WithoutIdempotenceCompressedBatchesArePipelinedOnlyBelowAKnownLimit) {
