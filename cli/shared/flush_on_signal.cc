@@ -16,16 +16,17 @@ constexpr std::chrono::seconds kFinalOutputTimeout{1};
 
 }  // namespace
 
-FlushOnSignal::FlushOnSignal(std::function<void(size_t lost)> end)
+FlushOnSignal::FlushOnSignal(std::function<void(producer::Totals)> end)
     : signal_([this, end = std::move(end)](int exit_code) {
         is_ending_ = true;
         producer::Producer* const producer = producer_;
-        const size_t lost = producer == nullptr ? 0 : producer->Flush(kFinalFlushTimeout);
+        const producer::Totals totals =
+            producer == nullptr ? producer::Totals() : producer->Flush(kFinalFlushTimeout);
         std::thread([exit_code] {
           std::this_thread::sleep_for(kFinalOutputTimeout);
           std::_Exit(exit_code);
         }).detach();
-        end(lost);
+        end(totals);
         std::_Exit(exit_code);
       }) {}
 

@@ -5,7 +5,6 @@
 #pragma once
 
 #include <atomic>
-#include <cstddef>
 #include <functional>
 
 #include "cli/shared/stop_signal.h"
@@ -15,9 +14,9 @@ namespace garam::cli {
 
 class FlushOnSignal {
  public:
-  // Construct it before any thread starts, like StopSignal. `end` is called with the number of
-  // undelivered records just before the process exits, which waits up to 1 s for it.
-  explicit FlushOnSignal(std::function<void(size_t lost)> end);
+  // Construct it before any thread starts, like StopSignal. `end` is called with the result of
+  // the flush just before the process exits, which waits up to 1 s for it.
+  explicit FlushOnSignal(std::function<void(producer::Totals)> end);
 
   // The producer must outlive this object.
   void Watch(producer::Producer& producer) { producer_ = &producer; }

@@ -90,7 +90,6 @@ absl::Status Accumulator::Check(const EncodedRecord& record) const {
 std::optional<int32_t> Accumulator::Append(const EncodedRecord& record, int32_t partition,
                                            MonoTime now) {
   ++pending_;
-  ++unacknowledged_;
   used_bytes_ += MemoryOf(record);
   if (const absl::Status status = Check(record); !status.ok()) {
     Reject(record, status);
@@ -321,7 +320,7 @@ bool Accumulator::OnResult(int32_t broker, QueuedBatch& batch, const absl::Statu
                            int64_t base_offset, MonoTime now) {
   PartitionQueue& queue = partitions_[static_cast<size_t>(batch.partition)];
   queue.OnResult(batch, status, base_offset, now);
-  if (batch.status.ok()) unacknowledged_ -= batch.records.count();
+  if (batch.status.ok()) acknowledged_ += batch.records.count();
   if (queue.needs_producer_id()) producer_id_schedule_.Hasten();
   if (status.ok()) return queue.leader() != broker || queue.needs_producer_id();
   if (kafka::IsRetriable(CodeOf(status))) metadata_schedule_.Hasten();

@@ -46,8 +46,7 @@ class Accumulator {
   std::list<QueuedBatch> TakeFinished();
   void Release(const std::list<QueuedBatch>& finished);
   size_t pending() const { return pending_; }
-  // The records since the start that have failed, or have no result yet.
-  size_t unacknowledged() const { return unacknowledged_; }
+  size_t acknowledged() const { return acknowledged_; }  // Since the start.
   // Fails the records that are not in flight and have exceeded the delivery timeout.
   void Expire(MonoTime now);
   // The same for the partition's records of any age.
@@ -145,7 +144,7 @@ class Accumulator {
   std::map<int32_t, Broker> brokers_;
   ProducerStamp producer_;
   size_t pending_ = 0;
-  size_t unacknowledged_ = 0;
+  size_t acknowledged_ = 0;
   size_t used_bytes_ = 0;
   bool is_in_transaction_ = false;
   std::optional<MonoTime> topic_missing_since_;

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <atomic>
 #include <condition_variable>
 #include <map>
 #include <random>
@@ -67,7 +66,7 @@ class ThreadedProducer final : public Producer {
   ~ThreadedProducer() override;
 
   void Send(const client::Record& record) override;
-  size_t Flush(Millis timeout) override;
+  Totals Flush(Millis timeout) override;
   absl::Status BeginTransaction() override;
   absl::Status CommitTransaction() override;
 
@@ -138,7 +137,7 @@ class ThreadedProducer final : public Producer {
   std::vector<std::string> warnings_ ABSL_GUARDED_BY(mutex_);  // Not reported yet, and distinct.
   std::map<std::string, MonoTime, std::less<>> warned_ ABSL_GUARDED_BY(mutex_);
   bool is_closing_ ABSL_GUARDED_BY(mutex_) = false;
-  std::atomic<size_t> reported_failures_ = 0;
+  size_t sent_ ABSL_GUARDED_BY(mutex_) = 0;
 
   RejectionSearch search_{settings_, network_};  // Used only by the thread of rejections_.
   RejectionWatch rejections_;
@@ -201,6 +200,7 @@ void ThreadedProducer::Send(const client::Record& record) {
   MonoTime now = Now();
   const EncodedRecord encoded = EncodedRecord::Of(record, {now, SystemClock().WallMs()}, scratch);
   MutexLock lock(mutex_);
+  ++sent_;
   if (!accumulator_.HasRoomFor(encoded)) {
     ++blocked_sends_;
     WakeLeaders();
@@ -215,7 +215,7 @@ void ThreadedProducer::Send(const client::Record& record) {
   WakeReporter();
 }
 
-size_t ThreadedProducer::Flush(Millis timeout) {
+Totals ThreadedProducer::Flush(Millis timeout) {
   const bool has_timeout = timeout != Millis::max();
   MonoTime deadline = Now() + (has_timeout ? timeout : kFlushStep);
   MutexLock lock(mutex_);
@@ -232,7 +232,7 @@ size_t ThreadedProducer::Flush(Millis timeout) {
     WakeReporter();
   }
   --flushes_;
-  return accumulator_.unacknowledged() + blocked_sends_ - reported_failures_;
+  return {.sent = sent_, .acknowledged = accumulator_.acknowledged()};
 }
 
 absl::Status ThreadedProducer::BeginTransaction() {
@@ -461,7 +461,6 @@ void ThreadedProducer::ReportBatch(const QueuedBatch& batch, MonoTime now, bool 
     if (batch.base_offset >= 0) delivery.offset = batch.base_offset + static_cast<int64_t>(i);
     delivery.sent = info.sent.mono;
     delivery.has_more = has_more || i + 1 < batch.records.count();
-    if (!delivery.status.ok()) ++reported_failures_;
     events_.delivered(delivery);
   }
 }

@@ -31,6 +31,14 @@ struct Delivery {
   bool has_more = false;  // Another report follows at once, so output need not be flushed yet.
 };
 
+// The records that were passed to Send, whether or not their results have been reported.
+struct Totals {
+  size_t sent = 0;
+  size_t acknowledged = 0;
+
+  size_t undelivered() const { return sent - acknowledged; }
+};
+
 class Producer {
  public:
   struct Events {
@@ -50,11 +58,11 @@ class Producer {
   // Copies the record, and blocks while the buffer is full. Events::delivered reports the result.
   virtual void Send(const client::Record& record) = 0;
   // Sends all buffered records and waits until each is delivered or has failed, or until `timeout`
-  // has passed. Returns the number of records that are neither acknowledged nor reported as failed.
+  // has passed.
   //
   // Without a timeout, a partition's records fail if its NOT_ENOUGH_REPLICAS persists for some
   // seconds, unless `retries` or delivery.timeout.ms is set.
-  virtual size_t Flush(std::chrono::milliseconds timeout = std::chrono::milliseconds::max()) = 0;
+  virtual Totals Flush(std::chrono::milliseconds timeout = std::chrono::milliseconds::max()) = 0;
 
   // These need a transactional.id. Such a producer must begin a transaction before it sends. If a
   // record has failed, CommitTransaction aborts and returns its error, and all later records fail.

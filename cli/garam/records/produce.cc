@@ -6,6 +6,8 @@
 #include <csignal>
 #include <istream>
 #include <memory>
+#include <mutex>
+#include <optional>
 #include <ostream>
 #include <sstream>
 #include <utility>
@@ -60,22 +62,21 @@ class RecordDefaults {
   int32_t partition_ = -1;
 };
 
-// Counts and reports the delivery results. Threads: any.
+// Reports the delivery results. Threads: any.
 class DeliveryReport {
  public:
   DeliveryReport(Session& session, std::string topic)
-      : session_(session), topic_(std::move(topic)) {}
+      : session_(session), topic_(std::move(topic)) {
+    session.invocation().err.tie(nullptr);  // Otherwise, it would flush standard output first.
+  }
 
   void Add(const producer::Delivery& delivery) {
     MutexLock lock(mutex_);
-    if (!delivery.status.ok()) {
-      if (++lost_ == 1) error_ = delivery.status;
-    } else if (++written_ == 1) {
-      first_ = delivery;
-    }
+    error_.Update(delivery.status);
+    if (delivery.status.ok() && !first_) first_ = delivery;
     lock.Unlock();
     if (!session_.wants_json()) return;
-    const MutexLock json(json_mutex_);
+    const MutexLock out(out_mutex_);
     if (delivery.status.ok()) {
       session_.Print(
           "", {{"topic", topic_}, {"partition", delivery.partition}, {"offset", delivery.offset}});
@@ -84,45 +85,52 @@ class DeliveryReport {
   }
 
   void Warn(std::string_view line) {
-    const MutexLock json(json_mutex_);
-    const MutexLock lock(mutex_);
+    const MutexLock err(err_mutex_);
     session_.ShowWarning(line);
   }
 
-  // Prints the summary on the first call. `waiting` is the number of records that will never be
-  // delivered. Returns the first delivery error, if any.
-  absl::Status PrintSummary(size_t waiting) {
-    MutexLock lock(mutex_);
-    if (std::exchange(is_printed_, true)) return error_;
-    lost_ += waiting;
-    Invocation& invocation = session_.invocation();
-    if (!session_.wants_json() && (written_ > 0 || lost_ == 0)) {
-      invocation.out << fmt::format(
-          "Wrote {} to {}{}.\n", Counted(written_, "record"), topic_,
-          written_ == 1 ? fmt::format(", partition {}, offset {}", first_.partition, first_.offset)
-                        : "");
-      invocation.out.flush();
-    }
-    // Unlike invocation.err, this stream does not wait for standard output to be flushed.
-    std::ostream err(invocation.err.rdbuf());
-    if (lost_ > 0) err << Counted(lost_, "record") << " not written.\n" << std::flush;
-    absl::Status error = error_;
-    lock.Unlock();
-    const MutexLock json(json_mutex_);
-    invocation.out.flush();
-    return error;
+  // Only the first call prints, and the others wait for it.
+  void PrintSummary(producer::Totals totals) {
+    std::call_once(summary_once_, [&] {
+      const size_t lost = totals.undelivered();
+      if (!session_.wants_json() && (totals.acknowledged > 0 || lost == 0)) {
+        PrintAndFlush(WrittenLine(totals.acknowledged));
+      }
+      if (lost > 0) Warn(Counted(lost, "record") + " not written.");
+      PrintAndFlush("");
+    });
+  }
+
+  // The first delivery error, if any.
+  absl::Status error() const {
+    const MutexLock lock(mutex_);
+    return error_;
   }
 
  private:
+  std::string WrittenLine(size_t count) const {
+    const MutexLock lock(mutex_);
+    const std::string position =
+        count == 1 && first_
+            ? fmt::format(", partition {}, offset {}", first_->partition, first_->offset)
+            : "";
+    return fmt::format("Wrote {} to {}{}.\n", Counted(count, "record"), topic_, position);
+  }
+
+  void PrintAndFlush(std::string_view text) {
+    const MutexLock out(out_mutex_);
+    session_.invocation().out << text << std::flush;
+  }
+
   Session& session_;
   const std::string topic_;
-  Mutex json_mutex_;  // Held while JSON output may block. Lock it before mutex_.
-  Mutex mutex_;
-  size_t written_ ABSL_GUARDED_BY(mutex_) = 0;
-  size_t lost_ ABSL_GUARDED_BY(mutex_) = 0;
-  producer::Delivery first_ ABSL_GUARDED_BY(mutex_);
-  absl::Status error_ ABSL_GUARDED_BY(mutex_);  // The first delivery error.
-  bool is_printed_ ABSL_GUARDED_BY(mutex_) = false;
+  std::once_flag summary_once_;
+  // A write may block forever, so no thread holds two of these mutexes.
+  Mutex out_mutex_;
+  Mutex err_mutex_;
+  mutable Mutex mutex_;
+  std::optional<producer::Delivery> first_ ABSL_GUARDED_BY(mutex_);  // The first written record.
+  absl::Status error_ ABSL_GUARDED_BY(mutex_);
 };
 
 using Send = std::function<void(client::Record record)>;
@@ -240,8 +248,7 @@ absl::StatusOr<int> Produce(Session& session) {
   std::signal(SIGPIPE, SIG_IGN);  // Keep producing even if standard output is closed.
   DeliveryReport report(session, topic);
   std::unique_ptr<producer::Producer> producer;
-  // The process exits right after this callback, so the error has no recipient.
-  FlushOnSignal signal([&](size_t lost) { report.PrintSummary(lost).IgnoreError(); });
+  FlushOnSignal signal([&](producer::Totals totals) { report.PrintSummary(totals); });
   producer::Producer::Events events;
   events.warn = [&](std::string_view line) { report.Warn(line); };
   events.delivered = [&](const producer::Delivery& delivery) { report.Add(delivery); };
@@ -252,9 +259,9 @@ absl::StatusOr<int> Produce(Session& session) {
     defaults.AddTo(record);
     signal.Send(record);
   });
-  const absl::Status lost = report.PrintSummary(producer->Flush());
+  report.PrintSummary(producer->Flush());
   RETURN_IF_ERROR(status);
-  RETURN_IF_ERROR(lost);
+  RETURN_IF_ERROR(report.error());
   return 0;
 }
 

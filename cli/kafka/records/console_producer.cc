@@ -11,6 +11,7 @@
 #include "cli/shared/flush_on_signal.h"
 #include "cli/shared/record_lines.h"
 #include "client/producer/producer.h"
+#include "common/mutex.h"
 #include "common/status.h"
 
 namespace garam::cli {
@@ -179,17 +180,26 @@ absl::StatusOr<int> Produce(Invocation& invocation, const Options& options) {
   const bool is_sync = options.Has("sync");
 
   std::unique_ptr<producer::Producer> producer;
-  FlushOnSignal signal([&](size_t lost) {
-    if (lost > 0) LogWarning(invocation, fmt::format("{} records were not delivered.", lost));
+  invocation.out.flush();
+  invocation.err.tie(nullptr);  // Other threads log while this one writes prompts.
+  Mutex err_mutex;
+  const auto warn = [&](std::string_view line) {
+    const MutexLock lock(err_mutex);
+    LogWarning(invocation, line);
+  };
+  FlushOnSignal signal([&](producer::Totals totals) {
+    const size_t lost = totals.undelivered();
+    if (lost > 0) warn(fmt::format("{} records were not delivered.", lost));
   });
   absl::Status failed;  // With --sync the first error ends the command.
   producer::Producer::Events events;
-  events.warn = [&](std::string_view line) { LogWarning(invocation, line); };
+  events.warn = warn;
   events.delivered = [&](const producer::Delivery& delivery) {
     if (delivery.status.ok()) return;
     if (is_sync) {
       failed = delivery.status;
     } else {
+      const MutexLock lock(err_mutex);
       LogFailure(invocation, topic, delivery);
     }
   };

@@ -1,6 +1,9 @@
 """The producer of the commands, while brokers fail and sessions expire."""
+import fcntl
 import json
+import os
 import random
+import select
 import signal
 import subprocess
 
@@ -97,6 +100,27 @@ def test_a_signal_ends_the_command_although_nobody_reads_the_reports(healthy, tm
         producer.terminate()
         assert producer.wait(WAIT) == 128 + signal.SIGTERM
         assert "not written" not in producer.stderr.read()
+
+
+def test_a_signal_prints_the_summary_although_nobody_reads_the_warnings(make_cluster):
+    cluster = make_cluster(1).start()
+    cluster.create_topic("t", 1)
+    (stdin, lines), (warnings, stderr) = os.pipe(), os.pipe()
+    os.write(stderr, bytes(fcntl.fcntl(stderr, fcntl.F_GETPIPE_SZ)))
+    with subprocess.Popen([garam_tools.program(), "produce", "t", "--brokers", cluster.bootstrap()],
+                          stdin=stdin, stdout=subprocess.PIPE, stderr=stderr, text=True) as producer:
+        try:
+            for count in (1, 2):  # The second record is sent after the first is acknowledged.
+                os.write(lines, b"written\n")
+                eventually(lambda count=count: len(stored(cluster, "t", 0)) == count)
+            cluster[1].kill()
+            os.write(lines, b"causes a warning\n")
+            eventually(lambda: not select.select([stdin], [], [], 0)[0])
+            producer.terminate()
+            assert producer.communicate(timeout=WAIT)[0].startswith("Wrote ")
+        finally:
+            for descriptor in (stdin, lines, warnings, stderr):
+                os.close(descriptor)
 
 
 def test_rejected_writes_are_explained_after_the_bootstrap_broker_has_died(three, tmp_path):

@@ -306,7 +306,7 @@ TEST_F(AccumulatorTest, AnAcknowledgedBatchIsCountedAndFreedBeforeItIsReported) 
   Send(1);
   Respond(1);
   EXPECT_EQ(accumulator_->pending(), 3U);
-  EXPECT_EQ(accumulator_->unacknowledged(), 1U);
+  EXPECT_EQ(accumulator_->acknowledged(), 2U);
   EXPECT_EQ(accumulator_->TakeFinished().front().records.size_bytes(), 0U);
 }
 
