@@ -22,8 +22,8 @@ constexpr size_t kRecordOverheadBytes = 48;
 // The usual size of those fields.
 constexpr size_t kRecordFieldBytes = 5;
 
-size_t MemoryOf(const EncodedRecord& record) {
-  return record.contents.size() + kRecordOverheadBytes;
+size_t MemoryOf(size_t contents_bytes, size_t records = 1) {
+  return contents_bytes + records * kRecordOverheadBytes;
 }
 
 absl::Status RecordTooLarge(size_t bytes, size_t limit, std::string_view key) {
@@ -67,7 +67,7 @@ Accumulator::Accumulator(const Settings& settings, uint32_t seed)
       producer_id_schedule_(settings.retry, kForever) {}
 
 bool Accumulator::HasRoomFor(const EncodedRecord& record) const {
-  return used_bytes_ + MemoryOf(record) <= settings_.buffer_bytes || pending_ == 0;
+  return used_bytes_ + MemoryOf(record.contents.size()) <= settings_.buffer_bytes || pending_ == 0;
 }
 
 absl::Status Accumulator::Check(const EncodedRecord& record) const {
@@ -90,7 +90,7 @@ absl::Status Accumulator::Check(const EncodedRecord& record) const {
 std::optional<int32_t> Accumulator::Append(const EncodedRecord& record, int32_t partition,
                                            MonoTime now) {
   ++pending_;
-  used_bytes_ += MemoryOf(record);
+  used_bytes_ += MemoryOf(record.contents.size());
   if (const absl::Status status = Check(record); !status.ok()) {
     Reject(record, status);
     return std::nullopt;
@@ -148,7 +148,7 @@ std::list<QueuedBatch> Accumulator::TakeFinished() {
 void Accumulator::Release(const std::list<QueuedBatch>& finished) {
   for (const QueuedBatch& batch : finished) {
     pending_ -= batch.records.count();
-    used_bytes_ -= batch.records.ContentsBytes() + batch.records.count() * kRecordOverheadBytes;
+    used_bytes_ -= MemoryOf(batch.records.ContentsBytes(), batch.records.count());
   }
 }
 

@@ -148,9 +148,9 @@ class Accumulator {
   size_t used_bytes_ = 0;
   bool is_in_transaction_ = false;
   std::optional<MonoTime> topic_missing_since_;
-  absl::Status metadata_error_;  // Of the last attempt, like the next.
-  absl::Status producer_id_error_;
-  absl::Status topic_error_;  // Fails records until the topic is found.
+  absl::Status metadata_error_;     // The result of the last Metadata request.
+  absl::Status producer_id_error_;  // The result of the last InitProducerId request.
+  absl::Status topic_error_;        // Fails records until the topic is found.
   absl::Status failure_;
 };
 

@@ -54,8 +54,9 @@ class Batch {
   // Valid until the next Append.
   EncodedRecord record(size_t index) const;
   const RecordInfo& info(size_t index) const { return entries_[index].info; }
-  size_t ContentsBytes() const;  // Of all records.
-  // Afterwards, only count, info and ContentsBytes may be called.
+  // The total size of the records' encoded keys, values and headers.
+  size_t ContentsBytes() const;
+  // Frees the encoded records. Afterwards, only count, info and ContentsBytes may be called.
   void FreeBytes() { std::string().swap(bytes_); }
 
   // The batch as a Produce request carries it. It must have a record. The result is valid until the

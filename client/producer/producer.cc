@@ -76,7 +76,9 @@ class ThreadedProducer final : public Producer {
     bool is_waiting = false;  // For records; a thread that waits only for a response is not woken.
     std::thread thread;
   };
-  // What a leader's thread does next: send `request`, or connect to `address`, or else wait.
+  // The next action of a leader's thread. With a `request`, it sends that request with `acks`. With
+  // an `address`, it connects or logs in again. With neither, it waits for a response, for new
+  // records or until `wait_until`.
   struct Step {
     Accumulator::Request request{};
     int16_t acks = 0;
