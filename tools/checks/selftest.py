@@ -29,6 +29,27 @@ class Tree(unittest.TestCase):
         file.write_text(text)
 
 
+class Stages(Tree):
+    def report(self, stages, code=1):
+        """The last 30 lines of a suite's output."""
+        script = f'say() {{ :; }}; COMMAND_LINE=again; source "$0"; {stages}; finish_stages'
+        ended = subprocess.run(["bash", "-euo", "pipefail", "-c", script, select_tests.ROOT / "tools/checks/stages.sh"],
+                               cwd=self.root, stdout=subprocess.PIPE, text=True, timeout=60, check=False)
+        self.assertEqual(code, ended.returncode)
+        return ended.stdout.splitlines()[-30:]
+
+    def test_repeats_the_end_of_each_failure_before_the_totals(self):
+        lines = self.report('fail() { seq 99; printf "$1" >&2; false; echo unreached; };'
+                            "in_background stage a fail first; in_background fail second; stage b fail third;"
+                            "await_background; stage c seq 99")
+        self.assertLessEqual({"last lines of a:", "  first", "  second", "last lines of b:", "  third"}, set(lines))
+        self.assertEqual("1 passed, 3 failed, 0 skipped", lines[-1])
+
+    def test_does_not_wait_for_a_process_that_outlives_its_stage(self):
+        lines = self.report("mkfifo gate; leave() { cat gate & echo left; }; stage a leave; echo >gate", code=0)
+        self.assertEqual(["left"], [line for line in lines if "left" in line])
+
+
 class Layering(Tree):
     def complaints(self, path, text):
         self.write(path, text)
