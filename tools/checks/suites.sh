@@ -207,6 +207,7 @@ cmd_extended() {
   WANTED=("$@")
   REPEAT="GARAM_SEED=$SEED ./dev extended"
   need_extended_packages "${FORMAT_PACKAGES[@]}" "${LINT_PACKAGES[@]}" "${SANITIZER_PACKAGES[@]}" "${COST_PACKAGES[@]}"
+  [[ "$*" != --install-only ]] || return 0
   in_background stage "download of clients and applications" prepare_clients
   stage "static checks" static_checks
   required_stage "release build" compile release all experiment_test
