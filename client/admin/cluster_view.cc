@@ -9,6 +9,7 @@
 #include "client/core/hint.h"
 #include "common/status.h"
 #include "common/text/arguments.h"
+#include "proto/kafka/describe_read_only_partitions.h"
 #include "proto/kafka/list_partition_reassignments.h"
 
 namespace garam::admin {
@@ -35,6 +36,20 @@ absl::StatusOr<ClusterView> ReadViewWithoutMoves(client::Client& client,
   ASSIGN_OR_RETURN(view.topics, ReadTopics(client, target));
   ASSIGN_OR_RETURN(view.read_only, client::DescribeReadOnly(client));
   return view;
+}
+
+absl::StatusOr<Restorations> ReadRestorations(client::Client& client) {
+  kafka::DescribeReadOnlyPartitionsRequest request;
+  request.include_restorations = true;
+  const auto response =
+      client.Send<kafka::DescribeReadOnlyPartitionsResponse>(client::Target::Controller(), request);
+  Restorations found;
+  if (client::CodeOf(response.status()) == kafka::ErrorCode::kUnsupportedVersion) return found;
+  RETURN_IF_ERROR(response.status());
+  for (const auto& each : response->restorations) {
+    found[{each.topic, each.partition}] = static_cast<size_t>(each.replication_factor);
+  }
+  return found;
 }
 
 }  // namespace
@@ -227,9 +242,12 @@ absl::StatusOr<ClusterView> ReadCluster(client::Client& client) {
 
 absl::StatusOr<ClusterView> ReadCurrentCluster(client::Client& client) {
   RETURN_IF_ERROR(client::AwaitCurrentMetadata(client));
+  // Before the topics, so that these have the replicas of every restoration that has ended.
+  ASSIGN_OR_RETURN(Restorations restorations, ReadRestorations(client));
   // On Apache Kafka, no broker is pinned.
   ASSIGN_OR_RETURN(ClusterView view, ReadViewWithoutMoves(client, client::Target::Controller()));
   ASSIGN_OR_RETURN(view.moving, ReadMoving(client));
+  view.restorations = std::move(restorations);
   return view;
 }
 

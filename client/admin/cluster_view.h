@@ -99,6 +99,9 @@ struct PartitionCounts {
 PartitionCounts CountPartitions(const Topic& topic, const client::ReadOnlyState& read_only = {},
                                 const Moving& moving = {});
 
+// The replication factors that the controller is restoring after a recovery.
+using Restorations = std::map<client::TopicPartition, size_t>;
+
 struct ClusterView {
   std::string id;
   int32_t controller = -1;
@@ -107,6 +110,7 @@ struct ClusterView {
   std::vector<Topic> topics;  // Sorted by name.
   client::ReadOnlyState read_only;
   Moving moving;
+  Restorations restorations;  // Only from ReadCurrentCluster.
 
   std::vector<int32_t> BrokerIds(bool are_up) const;
   PartitionCounts Counts() const;

@@ -24,6 +24,31 @@ MoveGoal GoalOf(const ClusterView& view) {
   return goal;
 }
 
+// The controller cannot check this, because it gets no request for a partition that need not move.
+absl::Status CheckRestorationKeepsGoal(const ClusterView& view, const Placement& placement,
+                                       const MoveGoal& goal) {
+  const auto found = view.restorations.find({placement.topic, placement.partition});
+  if (found == view.restorations.end() || found->second <= placement.replicas.size()) {
+    return absl::OkStatus();
+  }
+  const auto conflict = [&found](std::string_view result) {
+    return client::KafkaError(
+        kafka::ErrorCode::kInvalidReplicationFactor,
+        fmt::format("{} is being restored to {} replicas after a recovery, so {}",
+                    found->first.ToString(), found->second, result));
+  };
+  if (goal.replicas == placement.replicas.size()) {
+    return client::WithHint(conflict("it gets another one when a broker is available"),
+                            "Add a broker and try again, or do not set the replication factor.");
+  }
+  if (goal.replicas > 0) return absl::OkStatus();  // A move to another factor ends the restoration.
+  for (const int32_t broker : view.BrokerIds(/*are_up=*/true)) {
+    if (!goal.brokers.contains(broker))
+      return conflict(fmt::format("broker {} may get one", broker));
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 std::vector<Placement> PlacementsOf(const std::vector<Topic>& topics, const Moving& moving) {
@@ -77,6 +102,9 @@ absl::StatusOr<ReassignmentPlan> PlanSpread(client::Client& client, const Cluste
   }
   if (options.by_size) RETURN_IF_ERROR(AddSizes(client, view, plan.placements));
   ASSIGN_OR_RETURN(plan.moves, PlanMoves(plan.placements, goal));
+  for (const Placement& placement : plan.placements) {
+    if (placement.may_move) RETURN_IF_ERROR(CheckRestorationKeepsGoal(view, placement, goal));
+  }
   for (const auto& [broker, target] : goal.brokers) {
     if (!target.is_up) plan.down_brokers.push_back(broker);
   }
@@ -99,6 +127,9 @@ absl::StatusOr<ReassignmentPlan> PlanDrain(client::Client& client, const Cluster
   ReassignmentPlan plan{.placements = PlacementsOf(view.topics, view.moving)};
   for (Placement& placement : plan.placements) placement.may_move = has_drained(placement.replicas);
   ASSIGN_OR_RETURN(plan.moves, PlanMoves(plan.placements, goal));
+  for (const Placement& placement : plan.placements) {
+    RETURN_IF_ERROR(CheckRestorationKeepsGoal(view, placement, goal));
+  }
   for (const auto& [partition, move] : view.moving) {
     if (has_drained(move.removing)) plan.in_progress.insert(partition);
   }

@@ -40,7 +40,8 @@ struct SpreadOptions {
   bool by_size = true;
 };
 
-// Spreads the topics evenly over the brokers. Both plans need a view from ReadCurrentCluster.
+// Spreads the topics evenly over the brokers. Both plans need a view from ReadCurrentCluster. They
+// fail with INVALID_REPLICATION_FACTOR if a restoration after a recovery could undo their result.
 absl::StatusOr<ReassignmentPlan> PlanSpread(client::Client& client, const ClusterView& view,
                                             const SpreadOptions& options);
 // Moves all replicas off the brokers. The plan has no sizes.

@@ -286,7 +286,7 @@ absl::StatusOr<int> ReassignOnce(Session& session) {
   return 0;
 }
 
-// Plans again if a replication factor has changed between the plan and the start of its moves.
+// Plans again if a replication factor is being restored, or has changed since the plan.
 absl::StatusOr<int> WithCurrentPlan(Session& session, absl::StatusOr<int> (*attempt)(Session&)) {
   constexpr int kPlansMax = 10;
   for (int plans = 1;; ++plans) {
@@ -295,6 +295,7 @@ absl::StatusOr<int> WithCurrentPlan(Session& session, absl::StatusOr<int> (*atte
       return result;
     }
     if (plans == kPlansMax) {
+      if (client::AttachedHint(result.status())) return result;
       return WithHint(result.status(), "Run the command again when `garam health` succeeds.");
     }
     session.invocation().network.Pause(kMovesPollInterval);

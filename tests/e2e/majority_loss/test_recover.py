@@ -42,6 +42,15 @@ def test_the_commands_of_the_manual(tmp_path):
     play_page("docs/recovery.md", tmp_path)
 
 
+def test_a_reassignment_that_the_restoration_would_undo_fails(three):
+    three.create_topic("t", 1, 3)
+    lose_majority(three)
+    recover(three, "--lost", "2,3", "--yes")
+    eventually(lambda: three.metadata(node=1).topics["t"].partitions[0].replicas == [1], WAIT)
+    ended = garam(three, "cluster", "reassign", "t", "--replicas", "1")
+    assert ended.code == 1 and "t-0 is being restored to 3 replicas" in ended.err
+
+
 def test_two_disks_are_deleted_under_load(three, tmp_path):
     fill(three)
     for topic in ("codecs", "paid", "load"):

@@ -1,5 +1,6 @@
 // DescribeReadOnlyPartitions (Garam only): the partitions that have lost their majority and serve
-// only reads, as this broker knows them. It needs no controller.
+// only reads, as this broker knows them. On request, also those whose replication factor is being
+// restored. It needs no controller.
 #include "proto/kafka/describe_read_only_partitions.h"
 
 #include <memory>
@@ -16,8 +17,9 @@ namespace {
 
 class ReadOnlyListing {
  public:
-  ReadOnlyListing(RequestPtr request, const std::vector<std::string_view>& names)
-      : request_(std::move(request)) {
+  ReadOnlyListing(RequestPtr request, const kafka::DescribeReadOnlyPartitionsRequest& message)
+      : request_(std::move(request)), includes_restorations_(message.include_restorations) {
+    const std::vector<std::string_view>& names = message.topics;
     const std::shared_ptr<const MetadataImage> image = request_->broker().image();
     const std::set<NodeId> available = request_->broker().replica_view().available;
     for (const auto& [node, registered] : image->brokers()) {
@@ -47,6 +49,10 @@ class ReadOnlyListing {
       const TopicImage& topic = *topics_[next_topic_];
       for (; topic.Find(next_partition_) != nullptr; ++next_partition_) {
         if (left-- == 0) return true;
+        const auto factor = static_cast<int32_t>(topic.Find(next_partition_)->replicas_wanted);
+        if (includes_restorations_ && factor > 0) {
+          response_.restorations.push_back({topic.name, next_partition_, factor});
+        }
         if (request_->broker().StateOf(topic, next_partition_).read_only_at == kNoNode) continue;
         if (response_.topics.empty() || response_.topics.back().name != topic.name) {
           response_.topics.emplace_back().name = topic.name;
@@ -60,6 +66,7 @@ class ReadOnlyListing {
 
  private:
   const RequestPtr request_;
+  const bool includes_restorations_;
   std::vector<std::shared_ptr<const TopicImage>> topics_;
   size_t next_topic_ = 0;
   int32_t next_partition_ = 0;
@@ -71,7 +78,7 @@ class ReadOnlyListing {
 void HandleDescribeReadOnlyPartitions(RequestPtr request) {
   const auto message = request->Decode<kafka::DescribeReadOnlyPartitionsRequest>();
   if (!message.has_value()) return;
-  const auto listing = std::make_shared<ReadOnlyListing>(request, message->topics);
+  const auto listing = std::make_shared<ReadOnlyListing>(request, *message);
   RunInChunks(std::move(request), [listing] { return listing->Step(); });
 }
 

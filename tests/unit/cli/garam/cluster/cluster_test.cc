@@ -179,6 +179,31 @@ TEST_F(GaramClusterTest, DrainPlansAgainIfAReplicationFactorHasChanged) {
   EXPECT_THAT(moved_, ElementsAre(testing::SizeIs(2)));
 }
 
+TEST_F(GaramClusterTest, APlanFailsIfARestorationCouldUndoIt) {
+  brokers_ = 4;
+  AddTopic("orders", {1});
+  for (const char* command : {"cluster drain 4", "cluster reassign --by-count --to 1,2,3",
+                              "cluster reassign --by-count --replicas 3"}) {
+    network_.read_only.restorations = {{"orders", 0, 4}};
+    EXPECT_EQ(Run(command), 1) << command;
+    EXPECT_THAT(err_.str(), HasSubstr("orders-0 is being restored to 4 replicas"));
+    network_.read_only.restorations = {{"orders", 0, 3}};  // Its last replica is being copied.
+    EXPECT_EQ(Run(command), 0) << err_.str();
+  }
+}
+
+TEST_F(GaramClusterTest, ARestorationAllowsThePlansThatItCannotUndo) {
+  brokers_ = down_ = 4;
+  AddTopic("orders", {1});
+  AddTopic("other", {2});
+  network_.read_only.restorations = {{"orders", 0, 4}};
+  for (const char* command :
+       {"cluster drain 4", "cluster reassign", "cluster reassign other --replicas 3",
+        "cluster reassign --replicas 2 --to 1,2"}) {
+    EXPECT_EQ(Run(command), 0) << command << err_.str();
+  }
+}
+
 TEST_F(GaramClusterTest, DrainWaitsForAllMoves) {
   brokers_ = 4;
   AddTopic("orders", {1});
