@@ -5,10 +5,11 @@ import confluent_kafka
 import pytest
 from confluent_kafka import admin
 
-from support import copies, secure
+from support import copies, relay, secure
 from support.copies import garam
 from support.secure import ADMIN
 
+DESCRIBE_ACLS = 29
 RECORDS = 5
 SOURCE_ACLS = {("User:alice", "LITERAL", "orders", "ALLOW"), ("User:bob", "PREFIXED", "ord", "DENY"),
                ("User:bob", "LITERAL", "payments", "ALLOW")}
@@ -147,6 +148,17 @@ def test_migrating_only_acls_fails_if_the_source_has_no_authorizer(make_cluster)
     origin.create_topic("orders", 1, 1)
     output = garam(destination, "migrate", "--from", origin.bootstrap(), "--only-acls", code=1)
     assert "the source has given no ACLs" in output
+
+
+def test_a_cut_over_fails_if_it_cannot_read_the_acls_after_opening_the_topics(make_cluster, tmp_path):
+    origin, destination = make_cluster(1, copies.SETTINGS), make_cluster(1, copies.SETTINGS).start()
+    with relay.dropping(origin[1], DESCRIBE_ACLS) as address:
+        origin[1].settings["advertised.listeners"] = f"PLAINTEXT://{address}"
+        origin.start().create_topic("orders", 1, 1)
+        output = garam(destination, "migrate", "--from", address, "--from-config", copies.short_timeout(tmp_path)[1],
+                       "--cut-over", "--quiet-period", 0, "--acls", code=1)
+    assert "the topics are open, but have no ACLs" in output and "--only-acls" in output
+    copies.write(destination, "orders", 1)
 
 
 def test_the_source_does_not_get_the_login_of_the_destination(start):
