@@ -118,6 +118,7 @@ absl::StatusOr<Merged> PlanEntries(Source& source, std::vector<Topic>& topics, M
     return absl::OkStatus();
   };
   RETURN_IF_ERROR(source.ReadFromLeaders(topics, read));
+  truncated.merge(FindTopicsWithEarlierStart(manifest, topics, saved));
   return MergeTopics(topics, truncated, manifest);
 }
 

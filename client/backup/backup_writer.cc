@@ -145,6 +145,7 @@ absl::Status BackupWriter::Append(const Chunk& chunk, int32_t leader_epoch) {
       manifest_.topics[chunk.topic].partitions[static_cast<size_t>(chunk.partition)];
   if (chunk.is_deleted && partition.records == 0) partition.start_offset = chunk.to;
   partition.end = {chunk.to, leader_epoch};
+  partition.is_end_deleted = chunk.is_deleted;
   partition.records += chunk.records;
   if (listed.bytes < file_bytes_) return absl::OkStatus();
   RETURN_IF_ERROR(Commit());

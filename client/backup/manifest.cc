@@ -47,6 +47,7 @@ json::object ToJson(const Partition& partition) {
                       {"records", partition.records},
                       {"groups", std::move(groups)}};
   if (!share_starts.empty()) object["share_starts"] = std::move(share_starts);
+  if (partition.is_end_deleted) object["end_deleted"] = 1;
   return object;
 }
 
@@ -159,6 +160,7 @@ Partition ReadPartition(FieldReader& read, const json::value& object) {
       static_cast<int32_t>(read.Number(object, "leader_epoch", INT32_MIN, INT32_MAX));
   partition.start_offset = read.Number(object, "start_offset", 0, partition.end.offset);
   partition.records = read.Number(object, "records", 0, partition.end.offset);
+  partition.is_end_deleted = read.OptionalNumber(object, "end_deleted", 1) == 1;
   for (const json::value& group : read.Items(object, "groups")) {
     partition.groups[read.Text(group, "id")] = {read.Number(group, "offset", 0, INT64_MAX),
                                                 read.Text(group, "metadata")};

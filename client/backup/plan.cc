@@ -108,6 +108,23 @@ Positions SavedPositions(const Manifest& manifest, const std::vector<Topic>& top
   return positions;
 }
 
+std::set<size_t> FindTopicsWithEarlierStart(const Manifest& manifest,
+                                            const std::vector<Topic>& topics,
+                                            const Positions& saved) {
+  const std::map<std::string, size_t> indexes = IndexesByName(manifest.topics);
+  std::set<size_t> found;
+  for (size_t t = 0; t < topics.size(); ++t) {
+    for (size_t i = 0; i < saved[t].size(); ++i) {
+      if (saved[t][i].offset <= std::max<int64_t>(topics[t].partitions[i].start_offset, 0))
+        continue;
+      const Partition& entry = manifest.topics[indexes.at(topics[t].name)].partitions[i];
+      // Older backups lack the flag.
+      if (entry.is_end_deleted || entry.start_offset == entry.end.offset) found.insert(t);
+    }
+  }
+  return found;
+}
+
 Merged MergeTopics(const std::vector<Topic>& topics, const std::set<size_t>& restarted,
                    Manifest& manifest, std::string_view reason) {
   const std::map<std::string, size_t> saved = IndexesByName(manifest.topics);

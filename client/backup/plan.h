@@ -37,6 +37,12 @@ std::optional<int64_t> TombstoneRetentionMs(const Topic& topic);
 // Where the backup ends for each partition of `topics`. Offset 0 if it has no topic with that id.
 Positions SavedPositions(const Manifest& manifest, const std::vector<Topic>& topics);
 
+// The indexes of the topics with a log that was empty at its position in `saved`, and now starts
+// before it. Such a log was truncated, even if compaction has removed the records that show it.
+std::set<size_t> FindTopicsWithEarlierStart(const Manifest& manifest,
+                                            const std::vector<Topic>& topics,
+                                            const Positions& saved);
+
 struct Merged {
   std::vector<size_t> indexes;  // The index in the manifest for each of the topics.
   std::vector<std::string> warnings;

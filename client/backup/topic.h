@@ -41,6 +41,7 @@ struct Partition {
   int64_t records = 0;                            // Known only in a backup.
   std::map<std::string, GroupOffset> groups{};    // By group id.
   std::map<std::string, int64_t> share_starts{};  // The start offsets of share groups.
+  bool is_end_deleted = false;  // In a backup: the source had deleted all offsets before `end`.
 
   friend bool operator==(const Partition&, const Partition&) = default;
 };

@@ -55,6 +55,19 @@ def following(source, destination, *words):
         yield process
 
 
+@contextlib.contextmanager
+def rolled_back(source, topic, folder):
+    """The only broker loses what it stores inside the block."""
+    source[1].terminate()
+    shutil.copytree(source[1].data, folder / "older")
+    source.start().wait_whole(topic)
+    yield
+    source[1].terminate()
+    shutil.rmtree(source[1].data)
+    shutil.move(folder / "older", source[1].data)
+    source.start().wait_whole(topic)
+
+
 def test_a_read_only_source_changes_no_backup_and_completes_no_migration(make_cluster, destination, tmp_path):
     source = make_cluster(3, SETTINGS).start()
     source.create_topic("t", 1)
@@ -225,21 +238,31 @@ def test_a_cut_over_fails_if_the_copy_has_lost_records_that_a_group_needs(source
 def test_copies_of_an_empty_log_notice_that_its_offsets_are_used_again(make_cluster, destination, tmp_path):
     source = make_cluster(1, SETTINGS).start()
     source.create_topic("refilled", 1)
-    source[1].terminate()
-    shutil.copytree(source[1].data, tmp_path / "older")
-    source.start().wait_whole("refilled")
-    copies.write(source, "refilled", 3)
-    admin_call(source, "delete_records", [confluent_kafka.TopicPartition("refilled", 0, 3)])
-    with following(source, destination):
-        garam(source, "backup", tmp_path / "backup")
-    source[1].terminate()
-    shutil.rmtree(source[1].data)
-    shutil.move(tmp_path / "older", source[1].data)
-    source.start().wait_whole("refilled")
+    with rolled_back(source, "refilled", tmp_path):
+        copies.write(source, "refilled", 3)
+        copies.delete_records(source, "refilled", 3)
+        with following(source, destination):
+            garam(source, "backup", tmp_path / "backup")
     copies.write(source, "refilled", 5)
     assert "The source was truncated" in cut_over(source, destination, code=1)
     assert copies.copied_records(garam(source, "backup", tmp_path / "backup")) == 5
     assert copies.copied_records(garam(source, "backup", tmp_path / "backup")) == 0
+
+
+@pytest.mark.parametrize("saved", [0, 1])
+def test_a_backup_of_an_empty_log_notices_a_truncation_after_compaction(make_cluster, tmp_path, saved):
+    source = make_cluster(1, SETTINGS).start()
+    source.create_topic("t", 1, configs={**copies.EAGER_COMPACTION, "cleanup.policy": "compact,delete"})
+    backup = ("backup", tmp_path / "backup")
+    with rolled_back(source, "t", tmp_path):
+        copies.write(source, "t", saved)
+        garam(source, *backup)
+        copies.write(source, "t", 6 - saved)
+        copies.delete_records(source, "t", 6)
+        garam(source, *backup)
+    copies.fill_compacted(source, "t")  # It lacks offset 5.
+    assert "was truncated" in garam(source, *backup)
+    assert "warning" not in garam(source, *backup)
 
 
 @pytest.mark.parametrize("is_changed", [False, True])

@@ -17,6 +17,7 @@ from support.shell import Shell, commands_of
 SECONDS = 30 * PATIENCE
 SETTINGS = {"log.cleaner.backoff.ms": 100, "offsets.topic.num.partitions": 3, "transaction.state.log.num.partitions": 1,
             "group.initial.rebalance.delay.ms": 0}
+EAGER_COMPACTION = {"cleanup.policy": "compact", "segment.ms": "1000", "min.cleanable.dirty.ratio": "0"}
 CODECS = ("none", "gzip", "snappy", "lz4", "zstd")
 
 
@@ -72,9 +73,12 @@ def write_transactions(cluster, topic):
 
 
 def write_compacted(cluster, topic):
-    """Creates a topic and waits until compaction has removed whole batches and parts of batches."""
-    cluster.create_topic(topic, 1, configs={"cleanup.policy": "compact", "segment.ms": "1000",
-                                            "min.cleanable.dirty.ratio": "0"})
+    cluster.create_topic(topic, 1, configs=EAGER_COMPACTION)
+    fill_compacted(cluster, topic)
+
+
+def fill_compacted(cluster, topic):
+    """Writes to an empty topic, and waits until compaction has removed whole batches and parts of batches."""
     producer = producer_of(cluster, compression_type="zstd", linger_ms=1000)
     begin_ms = int(time.time() * 1000) - 600_000
     for number, keys in enumerate(["abc", "bd", "d", "de", "f"]):
