@@ -48,15 +48,16 @@ constexpr Duration kPeerCheckInterval = Millis(500);
 // on this host from occupying a core for milliseconds at a time.
 absl::StatusOr<ResponseQueue::Stop> SendInBulk(ResponseQueue& output, ByteStream& stream,
                                                Broker& broker) {
-  constexpr size_t kSliceBytes = 512 << 10;
-  constexpr Duration kPause = Micros(200);
+  constexpr size_t kSliceBytes = 384 << 10;
+  constexpr int kSlicesMax = 4;
+  constexpr Duration kPause = Micros(100);
   if (!broker.has_active_producers()) return output.Send(stream, kPoolSendBytesMax, broker.clock());
-  for (size_t sent = kSliceBytes;; sent += kSliceBytes) {
+  for (int i = 0; i < kSlicesMax; ++i) {
     absl::StatusOr<ResponseQueue::Stop> stop = output.Send(stream, kSliceBytes, broker.clock());
-    if (!stop.ok() || *stop != ResponseQueue::Stop::kLimit || sent >= kPoolSendBytesMax)
-      return stop;
+    if (!stop.ok() || *stop != ResponseQueue::Stop::kLimit) return stop;
     std::this_thread::sleep_for(kPause);
   }
+  return ResponseQueue::Stop::kLimit;
 }
 
 }  // namespace
@@ -317,7 +318,7 @@ void Connection::GatherAnswers() {
 void Connection::Send() {
   if (!open() || writing_ || send_deferred_ || load_timer_ != kNoTimer || output_.empty()) return;
   const bool is_large = output_.bytes() > 2 * kSendSliceBytes;
-  if (output_.has_ranges() || (is_large && SendsRanges())) return SendOnPool();
+  if (output_.has_ranges() || (is_large && SendsRanges())) return SendOnPool(is_large);
   const uint64_t sent_before = output_.sent_bytes();
   OnSent(output_.Send(*stream_, kSendSliceBytes, services_->broker.clock()), sent_before);
 }
@@ -328,11 +329,13 @@ bool Connection::SendsRanges() {
 
 // The kernel's work for large responses would use up the event loop's share of the CPU. The loop
 // would then wait for a core whenever a producer's request wakes it.
-void Connection::SendOnPool() {
+void Connection::SendOnPool(bool is_large) {
   sends_on_pool_ = true;
-  services_->send_pool->SubmitBulk([self = shared_from_this(), stream = stream_.get()]() mutable {
+  Task job = [self = shared_from_this(), stream = stream_.get(), is_large]() mutable {
     const uint64_t sent_before = self->output_.sent_bytes();
-    auto stop = SendInBulk(self->output_, *stream, self->services_->broker);
+    Broker& broker = self->services_->broker;
+    auto stop = is_large ? SendInBulk(self->output_, *stream, broker)
+                         : self->output_.Send(*stream, kPoolSendBytesMax, broker.clock());
     Executor& home = self->services_->executor();
     home.Post([self = std::move(self), stop = std::move(stop), sent_before] {
       self->sends_on_pool_ = false;
@@ -343,7 +346,10 @@ void Connection::SendOnPool() {
       self->OnSent(stop, sent_before);
       self->Pump();
     });
-  });
+  };
+  // Consumers near the end of their logs get smaller responses, which must not wait behind replays.
+  if (!is_large) return services_->send_pool->Submit(std::move(job));
+  services_->send_pool->SubmitBulk(std::move(job));
 }
 
 void Connection::OnSent(const absl::StatusOr<ResponseQueue::Stop>& stop, uint64_t sent_before) {

@@ -72,7 +72,7 @@ class Connection final : public AnswerSink,
   void Mute(Duration wait);
   void GatherAnswers();
   void Send();
-  void SendOnPool();
+  void SendOnPool(bool is_large);
   void OnSent(const absl::StatusOr<ResponseQueue::Stop>& stop, uint64_t sent_before);
   void SendLater();
   void LoadRange();

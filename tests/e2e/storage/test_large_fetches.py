@@ -58,9 +58,13 @@ def produce(cluster, batches, count, partition=0):
     return stored
 
 
-def has_sent_ranges(broker):
+def send_threads(broker):
     threads = pathlib.Path(f"/proc/{broker.process.pid}/task").glob("*/comm")
-    return any(thread.read_text().startswith("garam-send") for thread in threads)
+    return {name for thread in threads if (name := thread.read_text().strip()).startswith("garam-send")}
+
+
+def has_sent_ranges(broker):
+    return bool(send_threads(broker))
 
 
 def first_segment(broker):
@@ -127,6 +131,15 @@ def test_fetches_return_the_produced_batches_across_segments_and_a_restart(make_
             is_equal = read_all(size_max) == stored
             assert is_equal, f"with at most {size_max} bytes per partition"
         assert has_sent_ranges(broker) == (protocol == "PLAINTEXT")
+
+
+def test_a_smaller_response_does_not_share_a_thread_with_replays(make_cluster, batches):
+    cluster = start(make_cluster, SMALL_BATCH_CACHE)
+    broker, stored = cluster[1], produce(cluster, batches, 30)[SECOND:]
+    assert finish_fetch(begin_fetch(broker, SECOND, 350_000), stored)
+    assert send_threads(broker) == {"garam-send"}
+    assert finish_fetch(begin_fetch(broker, SECOND, MIB), stored)
+    assert send_threads(broker) == {"garam-send", "garam-send-blk"}
 
 
 def test_read_committed_skips_the_aborted_transactions_of_a_large_response(make_cluster):
