@@ -13,7 +13,7 @@ import time
 from collections.abc import Iterator, Sequence
 from typing import Any
 
-from harness.driver import kafka, load, paths, tls
+from harness.driver import kafka, load, paths, procfs, tls
 from harness.driver.cluster import Cluster
 
 Result = dict[str, Any]
@@ -130,5 +130,5 @@ def java_classes() -> tempfile.TemporaryDirectory[str]:
 def java_command(cluster: Cluster) -> list[object]:
     class_path = f"{java_classes().name}:{paths.KAFKA_JARS}/*"
     security = tls.client_file(cluster.data).read_text().splitlines() if cluster.uses_tls else []
-    return ["java", "-Xmx256m", "-XX:+UseParallelGC", "-cp", class_path, "JavaLoad",
+    return ["java", "-Xmx256m", "-XX:+UseParallelGC", procfs.KEEP_COMPILER_THREADS, "-cp", class_path, "JavaLoad",
             f"bootstrap.servers={cluster.bootstrap}", *security]

@@ -9,7 +9,7 @@ class Size:
 
     rounds: int
     kafka_warm_s: float  # At most. The warm-up ends when the JVM has stopped compiling.
-    java_warm_s: float  # For each workload of the Java client.
+    java_warm_s: float  # The same for each workload of the Java client.
     settle_s: float  # The same load before each measurement.
     headline_s: float  # The measurements that have a target, and their cross-checks.
     window_s: float  # All other measurements.
@@ -30,7 +30,7 @@ class Size:
 SMOKE = Size(rounds=1, kafka_warm_s=1, java_warm_s=0.2, settle_s=0.1, headline_s=0.3, window_s=0.3, sustained_s=0.3,
              idle_s=0.5, stored_mb=30, tool_records=4000, partitions=60, large_partitions=200, return_s=1,
              restart_partitions=200, connections=200, kills=1, mixed_s=2, retained_mb=100)
-FULL = Size(rounds=5, kafka_warm_s=300, java_warm_s=3, settle_s=0.5, headline_s=3, window_s=1.5, sustained_s=5,
+FULL = Size(rounds=5, kafka_warm_s=300, java_warm_s=20, settle_s=0.5, headline_s=3, window_s=1.5, sustained_s=5,
             idle_s=4, stored_mb=1000, tool_records=800_000, partitions=1000, large_partitions=10_000, return_s=20,
             restart_partitions=18_000, connections=10_000, kills=4, mixed_s=900, retained_mb=3000)
 QUICK = dataclasses.replace(FULL, rounds=1, stored_mb=500, connections=5000)

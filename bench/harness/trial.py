@@ -2,6 +2,7 @@
 
 import contextlib
 import dataclasses
+import functools
 import itertools
 import os
 import signal
@@ -10,7 +11,7 @@ from collections.abc import Callable, Iterator, Mapping
 
 from harness import clients
 from harness.clients import Client, Result
-from harness.driver import load, paths, scenarios
+from harness.driver import load, paths, procfs, scenarios
 from harness.driver.cluster import Cluster
 from harness.sizes import Size
 
@@ -136,10 +137,22 @@ class Trial:
             self.note_version(client.read()["version"])
             yield client
 
+    def _warm_java_client(self, client: Client, workload: str, topic: str) -> None:
+        """A client that still compiles would be faster on Kafka, because Kafka's own warm-up gives it more time."""
+        compiler_cpu_s = functools.partial(procfs.compiler_seconds, client.process.pid)
+        deadline = time.monotonic() + self.size.java_warm_s
+        while True:
+            before_s = compiler_cpu_s()
+            used_s = client.ask(workload, topic, self.size.settle_s)["client_cpu_s"]
+            if compiler_cpu_s() - before_s < scenarios.COMPILER_SHARE_MAX * used_s or time.monotonic() > deadline:
+                break
+            scenarios.await_compilers(compiler_cpu_s)
+        os.sync()  # Otherwise the kernel would write these records back during the measurement.
+
     def warm_stock_client(self, name: str, client: Client, workload: str, topic: str, is_warm: bool = False) -> None:
         """Also warms the brokers for this client. `is_warm` says that the client has run the workload before."""
         if name == "Java" and not is_warm:
-            client.ask(workload, topic, self.size.java_warm_s)
+            self._warm_java_client(client, workload, topic)
         scenarios.settle(self.cluster, lambda: client.ask(workload, topic, self.size.settle_s))
 
     def stock_load(self, name: str, client: Client, workload: str, topic: str, is_warm: bool = False) -> Result:

@@ -29,7 +29,7 @@ TUNED = {
 HEAP = ["-Xms1g", "-Xmx1g", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20",
         "-XX:InitiatingHeapOccupancyPercent=35", "-XX:+ExplicitGCInvokesConcurrent",
         "-Djava.awt.headless=true",
-        "-XX:-UseDynamicNumberOfCompilerThreads"]  # The CPU time of a thread that has ended cannot be read.
+        procfs.KEEP_COMPILER_THREADS]
 CLUSTER_ID = "4L6g3nShT-eMCtK--X86sw"
 
 

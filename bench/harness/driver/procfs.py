@@ -45,6 +45,10 @@ def cpu_seconds(pid):
     return time.clock_gettime(~pid << 3 | 2)
 
 
+#: compiler_seconds needs this JVM option, because the CPU time of a thread that has ended cannot be read.
+KEEP_COMPILER_THREADS = "-XX:-UseDynamicNumberOfCompilerThreads"
+
+
 def compiler_seconds(pid: int) -> float:
     """The CPU time of a JVM's compiler threads."""
     seconds = 0.0

@@ -127,12 +127,12 @@ def metered(cluster, run):
     return metrics_of(result, meter.stop(result["client_cpu_s"]))
 
 
-def await_compilers(cluster: Cluster) -> None:
-    """Returns when the brokers have compiled the code that is queued, or after 10 s."""
+def await_compilers(compiler_cpu_s: Callable[[], float]) -> None:
+    """Returns when the JVMs have compiled the code that is queued, or after 10 s."""
     for _ in range(50):
-        before = cluster.compiler_cpu_s()
+        before = compiler_cpu_s()
         time.sleep(0.2)
-        if cluster.compiler_cpu_s() - before < 0.02:
+        if compiler_cpu_s() - before < 0.02:
             return
 
 
@@ -143,7 +143,7 @@ def settle(cluster: Cluster, run_load: Callable[[], object]) -> None:
         run_load()
         if meter.stop()["compiler_share"] < COMPILER_SHARE_MAX:
             return
-        await_compilers(cluster)
+        await_compilers(cluster.compiler_cpu_s)
 
 
 def _settled(cluster, window, topic, *command, settling=()):

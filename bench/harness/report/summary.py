@@ -12,6 +12,7 @@ from harness.sizes import FULL
 OTHERS_SHARE_MAX = 0.10
 STEAL_SHARE_MAX = 0.02
 COMPILER_SHARE_NOTED = 0.10
+DISK_SHARE_NOTED = 0.05
 #: A row is marked if the baseline is better by more than this share.
 WORSE_SHARE = 0.05
 Samples = dict[int, list[float]]  # By round.
@@ -109,6 +110,9 @@ def run_notes(run: Result) -> list[str]:
             notes.append(f"{where}, {name}: {result['errors']} requests were rejected")
         if result.get("requests_per_s") == 0:
             notes.append(f"{where}, {name}: no request was acknowledged during the measurement")
+        is_cached_read = "fetch" in name or name == "beside replays"
+        if is_cached_read and result.get("read_mib", 0) > DISK_SHARE_NOTED * result.get("megabytes", 0):
+            notes.append(f"{where}, {name}: {result['read_mib']:.0f} MiB came from the disk, not from the page cache")
         if any(result.get("lost", [])):
             notes.append(f"{where}, {name}: {sum(result['lost'])} acknowledged records were lost")
     return notes

@@ -1,11 +1,14 @@
 """S6 and S7: consumers at the end of a topic, and consumers that read it from the start."""
 
 import concurrent.futures
+import contextlib
 import dataclasses
 import functools
+import mmap
 import os
 import pathlib
 import time
+from collections.abc import Iterator
 
 from harness import clients
 from harness.clients import Result
@@ -22,6 +25,7 @@ REPLAYING_CONSUMERS = 4
 ONE_PASS_S = 0.005
 #: Longer than Garam waits before it returns a leadership to the preferred replica.
 LEADER_SETTLE_S = 10
+MAP_LOCKED = 0x2000
 
 
 def tail_load(trial: Trial, topic: str, shape: Shape) -> Result:
@@ -59,6 +63,19 @@ def write_back(files: list[pathlib.Path], evicts: bool) -> None:
                 os.posix_fadvise(descriptor, 0, 0, os.POSIX_FADV_DONTNEED)
         finally:
             os.close(descriptor)
+
+
+@contextlib.contextmanager
+def kept_cached(trial: Trial, topic: str) -> Iterator[None]:
+    """Locks the topic's segments in memory, because some virtual machines evict unused pages within seconds."""
+    with contextlib.ExitStack() as stack:
+        for path in topic_files(trial, topic):
+            if path.suffix != ".log" or not path.stat().st_size:
+                continue
+            # The user's limit of locked memory may be too low. The results then have a note about any disk reads.
+            with path.open("rb") as file, contextlib.suppress(BlockingIOError, PermissionError):
+                stack.enter_context(mmap.mmap(file.fileno(), 0, mmap.MAP_SHARED | MAP_LOCKED, mmap.PROT_READ))
+        yield
 
 
 def empty_own_cache(trial: Trial, topics: list[str]) -> None:
@@ -109,7 +126,7 @@ def stock(name: str, trial: Trial) -> None:
         return
     warming = filled_topic(trial, trial.size.stored_mb / 10)
     trial.stored = topic = filled_topic(trial, trial.size.stored_mb)
-    with trial.stock_client(name) as client:
+    with kept_cached(trial, topic), trial.stock_client(name) as client:
         trial.warm_stock_client(name, client, "fetch", warming)
         for measurement, seconds in ((f"first fetch {name}", ONE_PASS_S), (f"fetch {name}", trial.size.headline_s)):
             read = functools.partial(client.ask, "fetch", topic, seconds)
@@ -117,7 +134,9 @@ def stock(name: str, trial: Trial) -> None:
 
 
 def raw(trial: Trial) -> None:
-    trial.note("fetch", scenarios.fetch(trial.cluster, trial.headline, stored_topic(trial)))
+    topic = stored_topic(trial)
+    with kept_cached(trial, topic):
+        trial.note("fetch", scenarios.fetch(trial.cluster, trial.headline, topic))
 
 
 def probe_beside_replays(trial: Trial, topic: str, probed: str, seconds: float) -> Result:
@@ -136,7 +155,7 @@ def probe_beside_replays(trial: Trial, topic: str, probed: str, seconds: float) 
 
 def replay(trial: Trial) -> None:
     topic = stored_topic(trial)
-    with trial.topic(1) as probed:
+    with trial.topic(1) as probed, kept_cached(trial, topic):
         run = functools.partial(probe_beside_replays, trial, topic, probed)
         scenarios.settle(trial.cluster, lambda: run(trial.size.settle_s))
         trial.note("beside replays", scenarios.metered(trial.cluster, lambda: run(trial.size.sustained_s)))

@@ -76,6 +76,12 @@ class TableTest(unittest.TestCase):
         self.assertEqual(summary.notes_of(results_of(run("kafka", 0, measured))),
                          ["in 1 of Kafka's 2 measurements, compiling took more than 10 % of its CPU time"])
 
+    def test_a_cached_read_that_used_the_disk_is_noted(self) -> None:
+        measured = {name: {"megabytes": 1000, "read_mib": read_mib}
+                    for name, read_mib in (("first fetch Java", 600), ("fetch", 1), ("cold read 1", 1000))}
+        self.assertEqual(summary.notes_of(results_of(run("garam", 0, measured))),
+                         ["garam, round 1, first fetch Java: 600 MiB came from the disk, not from the page cache"])
+
     def test_lost_records_are_noted_and_zero_is_shown(self) -> None:
         results = results_of(run("garam", 0, {KILL: {"lost": [0, 3], "duplicated": [0, 0]}}))
         self.assertEqual([line.garam for line in summary.lines_of(results)], [[3], [0]])
