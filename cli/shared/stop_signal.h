@@ -2,6 +2,7 @@
 #pragma once
 
 #include <atomic>
+#include <csignal>
 #include <functional>
 #include <thread>
 
@@ -19,6 +20,7 @@ class StopSignal {
 
  private:
   std::atomic<bool> is_over_ = false;
+  sigset_t blocked_before_{};
   std::thread waiting_;
 };
 

@@ -39,7 +39,7 @@ absl::Status CheckRestorationKeepsGoal(const ClusterView& view, const Placement&
   };
   if (goal.replicas == placement.replicas.size()) {
     return client::WithHint(conflict("it gets another one when a broker is available"),
-                            "Add a broker and try again, or do not set the replication factor.");
+                            "Add a broker and try again, or name only other topics.");
   }
   if (goal.replicas > 0) return absl::OkStatus();  // A move to another factor ends the restoration.
   for (const int32_t broker : view.BrokerIds(/*are_up=*/true)) {
