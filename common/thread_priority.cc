@@ -24,7 +24,7 @@ struct SchedulingAttributes {
 
 // A thread that wakes preempts a running thread with a longer time slice.
 constexpr uint64_t kPromptSliceNs = 300'000;
-// On a busy core, such a thread gets a third of another thread's share.
+// With SCHED_BATCH instead, a thread would wait for a busy core after each of its pauses.
 constexpr int kBulkNice = 5;
 
 }  // namespace
@@ -36,10 +36,7 @@ void SetThreadPriority(ThreadPriority priority) {
   SchedulingAttributes attributes;
   attributes.nice = getpriority(PRIO_PROCESS, 0);
   if (priority == ThreadPriority::kPrompt) attributes.slice_ns = kPromptSliceNs;
-  if (priority == ThreadPriority::kBulk) {
-    attributes.policy = SCHED_BATCH;
-    attributes.nice += kBulkNice;  // The kernel clamps it.
-  }
+  if (priority == ThreadPriority::kBulk) attributes.nice += kBulkNice;  // The kernel clamps it.
   if (priority == ThreadPriority::kIdle) attributes.policy = SCHED_IDLE;
   syscall(SYS_sched_setattr, 0, &attributes, 0);
 }

@@ -7,7 +7,7 @@ namespace garam {
 enum class ThreadPriority {
   kNormal,
   kPrompt,  // When it wakes, it preempts normal threads. Its share of the CPU is normal.
-  kBulk,    // When it wakes, it preempts no thread. It gets a third of a normal share of the CPU.
+  kBulk,    // On a busy core, it gets a third of a normal thread's share.
   kIdle,    // It runs when no other thread wants to.
 };
 

@@ -48,9 +48,9 @@ constexpr Duration kPeerCheckInterval = Millis(500);
 // on this host from occupying a core for milliseconds at a time.
 absl::StatusOr<ResponseQueue::Stop> SendInBulk(ResponseQueue& output, ByteStream& stream,
                                                Broker& broker) {
-  constexpr size_t kSliceBytes = 384 << 10;
-  constexpr int kSlicesMax = 4;
-  constexpr Duration kPause = Micros(100);
+  constexpr size_t kSliceBytes = 512 << 10;
+  constexpr int kSlicesMax = 3;
+  constexpr Duration kPause = Micros(200);
   if (!broker.has_active_producers()) return output.Send(stream, kPoolSendBytesMax, broker.clock());
   for (int i = 0; i < kSlicesMax; ++i) {
     absl::StatusOr<ResponseQueue::Stop> stop = output.Send(stream, kSliceBytes, broker.clock());

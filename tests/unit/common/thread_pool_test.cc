@@ -2,11 +2,14 @@
 
 #include <gtest/gtest.h>
 #include <sched.h>
+#include <sys/resource.h>
 
+#include <algorithm>
 #include <atomic>
 #include <barrier>
 #include <future>
 #include <thread>
+#include <utility>
 
 namespace garam {
 namespace {
@@ -44,23 +47,27 @@ TEST(ThreadPoolTest, BackgroundWorkHasThreadsOfItsOwnThatGiveWay) {
 }
 
 TEST(ThreadPoolTest, BulkAndComputeJobsHaveThreadsOfTheirOwn) {
+  const auto priority = [] {
+    return std::pair(sched_getscheduler(0), getpriority(PRIO_PROCESS, 0));
+  };
+  const std::pair lower(SCHED_OTHER, std::min(priority().second + 5, 19));
   std::promise<void> release;
-  std::promise<int> bulk;
-  std::promise<int> compute;
-  std::promise<int> normal;
+  std::promise<std::pair<int, int>> bulk;
+  std::promise<std::pair<int, int>> compute;
+  std::promise<std::pair<int, int>> normal;
   bool queued_job_ran = false;
   ThreadPool pool("test", 1);
   pool.SubmitBulk([&] {
-    bulk.set_value(sched_getscheduler(0));
+    bulk.set_value(priority());
     release.get_future().wait();
   });
   pool.SubmitBulk([&queued_job_ran] { queued_job_ran = true; });
-  EXPECT_EQ(bulk.get_future().get(), SCHED_BATCH);
+  EXPECT_EQ(bulk.get_future().get(), lower);
   while (pool.busy_time() == Duration(0)) std::this_thread::yield();
-  pool.SubmitCompute([&compute] { compute.set_value(sched_getscheduler(0)); });
-  pool.Submit([&normal] { normal.set_value(sched_getscheduler(0)); });
-  EXPECT_EQ(compute.get_future().get(), SCHED_BATCH) << "while the bulk thread is held";
-  EXPECT_EQ(normal.get_future().get(), SCHED_OTHER);
+  pool.SubmitCompute([&] { compute.set_value(priority()); });
+  pool.Submit([&] { normal.set_value(priority()); });
+  EXPECT_EQ(compute.get_future().get(), lower) << "while the bulk thread is held";
+  EXPECT_EQ(normal.get_future().get(), priority());
   release.set_value();
   pool.Stop();
   EXPECT_TRUE(queued_job_ran);
