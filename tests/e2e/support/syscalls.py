@@ -92,6 +92,7 @@ class Trace:
 
     def __init__(self, pid, file, sync_delay=0.0, sync_error=None, path=None, calls=TRACED):
         self.file = file
+        self.traced = calls
         self.said = file.with_suffix(".said")
         command = ["strace", "--follow-forks", "--absolute-timestamps=unix,us", "--syscall-times=us",
                    "--decode-fds=all", f"--string-limit={BYTES_SHOWN}", f"--trace={','.join(calls)}",
@@ -128,7 +129,9 @@ class Trace:
 
     def calls(self):
         """What was seen, after `stop`."""
-        return parse(self.file.read_text(encoding="ascii", errors="replace"))
+        seen = parse(self.file.read_text(encoding="ascii", errors="replace"))
+        # strace also prints every call that is newer than itself, such as cachestat.
+        return [call for call in seen if call.name in self.traced]
 
 
 @contextlib.contextmanager
