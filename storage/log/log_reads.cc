@@ -94,7 +94,8 @@ void Log::RunLarge(std::shared_ptr<ReadPlan> plan, ResultDone done) {
 }
 
 void Log::RunOnPool(std::shared_ptr<ReadPlan> plan, ResultDone done) {
-  plan->terms = terms_;
+  // A second attempt keeps its terms, because retention may have dropped them from the log since.
+  if (plan->terms == nullptr) plan->terms = terms_;
   pending_.SubmitBulk(
       [this, plan = std::move(plan)] { return reader_.Execute(*plan, IoMode::kWait); },
       [this, done = std::move(done)](absl::StatusOr<ReadResult>&& read) mutable {

@@ -55,6 +55,7 @@ TEST(FixedSeedsTest, PastBugsStayFixed) {
       {268, "trims", "a manifest lacked its members after a restart"},
       {1034, "trims", "a newly elected leader sent a manifest without members"},
       {2359, "trims", "a replica that had left a Raft group voted in it, using stale metadata"},
+      {82, "trims", "a read that retention overtook reported damage, and its replica was rebuilt"},
       {119, "transactions",
        "a record that arrived after its marker became part of the next transaction"},
       {2472, "transactions-mixed",

@@ -56,7 +56,7 @@ const std::vector<Row> kRows = {
     {Mutation::kNoCheckQuorum, "no check-quorum", 500, "", 10},
     {Mutation::kSleepUntold, "last commit untold"},
     {Mutation::kMatchGoesBack, "match goes back"},
-    {Mutation::kMembersOutliveLog, "members outlive their log", 4000, "trims", 222},
+    {Mutation::kMembersOutliveLog, "members outlive their log", 4000, "trims", 485},
     {Mutation::kWitnessVotesForLaggard, "a witness votes for who lags", 1000, "pairs"},
     {Mutation::kWitnessCountsEarly, "a witness counts before its disk", 1000, "pairs"},
     {Mutation::kSetGrowsEarly, "replication set grows early", 1000, "pairs"},
