@@ -147,8 +147,8 @@ void LeaderTracker::LogChanges(const GroupPlace& place, const LeaderHistory::Cha
   }
 }
 
+// This runs at every log level, so that printing the logs does not change a simulation.
 void LeaderTracker::LogChange(const GroupPlace& place, std::string change) {
-  if (!LogEnabled(LogLevel::kInfo)) return;
   if (!changes_.Add(std::move(change), absl::StrCat(place.topic->name, "-", place.partition)))
     return;
   options_.executor.Post(

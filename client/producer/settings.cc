@@ -51,12 +51,17 @@ constexpr std::string_view kPartitionerPackage = "org.apache.kafka.clients.produ
 // Reads values, and keeps the first error and all warnings.
 class PropertyReader {
  public:
+  // A value that is not an integer means what it does in release 0.2.0: the number with which it
+  // begins, read in one of these ways.
+  enum class Prefix { kInteger, kFraction, kKibibytes };
+
   // Values below `accepted` are errors. The others are moved into [min, max].
   struct Range {
     int64_t min = 0;
     int64_t max = INT32_MAX;
     int64_t accepted = 0;
     bool rejects_units = false;  // A value such as 1m is an error instead of becoming `min`.
+    Prefix prefix = Prefix::kInteger;
   };
 
   PropertyReader(const client::Properties& properties, std::vector<std::string>& warnings)
@@ -77,16 +82,15 @@ class PropertyReader {
     return ParseNumber(Text(key), number);
   }
 
-  // A value that is not an integer means what it does in release 0.2.0: the number with which it
-  // begins. That number is in KiB for buffer.memory, and only linger.ms may have a fraction.
-  std::optional<double> Number(std::string_view key) {
+  std::optional<double> Number(std::string_view key, Prefix prefix = Prefix::kInteger) {
     const std::string text = Text(key);
     if (int64_t integer = 0; ParseNumber(text, integer)) return static_cast<double>(integer);
     char* end = nullptr;
-    double number = key == "linger.ms" ? std::ceil(std::strtod(text.c_str(), &end))
-                                       : static_cast<double>(std::strtoll(text.c_str(), &end, 0));
+    double number = prefix == Prefix::kFraction
+                        ? std::ceil(std::strtod(text.c_str(), &end))
+                        : static_cast<double>(std::strtoll(text.c_str(), &end, 0));
     if (end == text.c_str() || !std::isfinite(number)) return std::nullopt;
-    if (key == "buffer.memory") number *= 1024;
+    if (prefix == Prefix::kKibibytes) number *= 1024;
     if (*end != '\0') {
       warnings_.push_back(fmt::format(
           "The value '{}' of configuration {} is not an integer. Using {}.", text, key, number));
@@ -98,7 +102,7 @@ class PropertyReader {
   template <class Integer>
   void Read(std::string_view key, Range range, Integer& value) {
     if (!Has(key)) return;
-    const std::optional<double> number = Number(key);
+    const std::optional<double> number = Number(key, range.prefix);
     if (!number) return Reject(key, "Not a number");
     if (*number < static_cast<double>(range.accepted)) {
       return Reject(key, fmt::format("Value must be at least {}", range.accepted));
@@ -124,7 +128,11 @@ class PropertyReader {
 void ReadLimits(PropertyReader& reader, Settings& settings) {
   reader.Read("batch.size", {}, settings.batch_bytes);
   reader.Read("buffer.memory",
-              {.min = 1024, .max = int64_t{1} << 50, .accepted = INT64_MIN, .rejects_units = true},
+              {.min = 1024,
+               .max = int64_t{1} << 50,
+               .accepted = INT64_MIN,
+               .rejects_units = true,
+               .prefix = PropertyReader::Prefix::kKibibytes},
               settings.buffer_bytes);
   reader.Read("max.request.size", {.min = 1000, .max = kRequestBytesMax, .rejects_units = true},
               settings.request_bytes_max);
@@ -149,7 +157,7 @@ void ReadTimes(PropertyReader& reader, Settings& settings) {
   client::ClientSettings& client = settings.client;
   client.request_timeout = std::max(client.request_timeout, Millis(10));
   client.connection_timeout = std::max(client.connection_timeout, Millis(1000));
-  reader.Read("linger.ms", {}, settings.linger);
+  reader.Read("linger.ms", {.prefix = PropertyReader::Prefix::kFraction}, settings.linger);
   reader.Read("max.block.ms", {}, settings.topic_timeout);
   Duration& age = settings.metadata_age_max;
   reader.Read("metadata.max.age.ms", {.min = -1, .accepted = -1}, age);

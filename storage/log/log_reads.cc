@@ -72,11 +72,12 @@ void Log::AddView(ReadPlan& plan, const Segment& segment) const {
     }
   }
   plan.segments.push_back(std::move(view));
+  // The plan keeps these terms, because retention may drop them from the log before it runs.
+  plan.terms = terms_;
 }
 
 void Log::Run(std::shared_ptr<ReadPlan> plan, ResultDone done) {
   if (IsLargeRead(*plan)) return RunLarge(std::move(plan), std::move(done));
-  plan->terms = terms_;
   absl::StatusOr<ReadResult> result = reader_.Execute(*plan, IoMode::kNoWait);
   if (!IsWouldBlock(result.status())) return Finish(std::move(result), std::move(done));
   RunOnPool(std::move(plan), std::move(done));
@@ -84,7 +85,6 @@ void Log::Run(std::shared_ptr<ReadPlan> plan, ResultDone done) {
 
 // Cached bytes must not wait behind other clients' disk reads.
 void Log::RunLarge(std::shared_ptr<ReadPlan> plan, ResultDone done) {
-  plan->terms = terms_;
   pending_.SubmitCompute(
       [this, plan] { return reader_.Execute(*plan, IoMode::kNoWait); },
       [this, plan, done = std::move(done)](absl::StatusOr<ReadResult>&& read) mutable {
@@ -94,8 +94,6 @@ void Log::RunLarge(std::shared_ptr<ReadPlan> plan, ResultDone done) {
 }
 
 void Log::RunOnPool(std::shared_ptr<ReadPlan> plan, ResultDone done) {
-  // A second attempt keeps its terms, because retention may have dropped them from the log since.
-  if (plan->terms == nullptr) plan->terms = terms_;
   pending_.SubmitBulk(
       [this, plan = std::move(plan)] { return reader_.Execute(*plan, IoMode::kWait); },
       [this, done = std::move(done)](absl::StatusOr<ReadResult>&& read) mutable {

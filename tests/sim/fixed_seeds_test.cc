@@ -21,6 +21,17 @@ TEST(FixedSeedsTest, TheSameSeedGivesTheSameRun) {
   }
 }
 
+TEST(FixedSeedsTest, PrintingTheLogsDoesNotChangeARun) {
+  Options options = Options::Draw(1);
+  options.length = Millis(4000);
+  SetLogLevel(LogLevel::kInfo);
+  const Outcome with_logs = sim::Run(options, false);
+  SetLogLevel(LogLevel::kOff);
+  const Outcome without_logs = sim::Run(options, false);
+  EXPECT_EQ(with_logs.trace_hash, without_logs.trace_hash);
+  EXPECT_EQ(with_logs.events, without_logs.events);
+}
+
 // Each of these seeds has exposed the bug that its entry describes.
 TEST(FixedSeedsTest, PastBugsStayFixed) {
   SetLogLevel(LogLevel::kOff);
@@ -55,7 +66,6 @@ TEST(FixedSeedsTest, PastBugsStayFixed) {
       {268, "trims", "a manifest lacked its members after a restart"},
       {1034, "trims", "a newly elected leader sent a manifest without members"},
       {2359, "trims", "a replica that had left a Raft group voted in it, using stale metadata"},
-      {82, "trims", "a read that retention overtook reported damage, and its replica was rebuilt"},
       {119, "transactions",
        "a record that arrived after its marker became part of the next transaction"},
       {2472, "transactions-mixed",

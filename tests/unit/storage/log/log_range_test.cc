@@ -195,6 +195,24 @@ TEST_F(LogRangeTest, AReadThatATruncationOvertakesIsEmpty) {
   EXPECT_FALSE(result->has_value());
 }
 
+TEST_F(LogRangeTest, ADiskReadThatRetentionOvertakesFindsNoDamage) {
+  Fill();
+  AppendRoll();
+  term_ = Term(2);
+  AppendRoll();
+  CommitAll();
+  Write({Private(EntryKind::kSetLogStart, EncodeLogStart(kEnd))});
+  Settle();
+  fs_.SetReadsWouldBlock(true);
+  Result result = absl::UnknownError("the read has not completed");
+  log_->ReadRange(Offset(0), kEnd, kAll, [&result](Result range) { result = std::move(range); });
+  log_->OnCommitted(log_->last_index());
+  ASSERT_GT(log_->first_index(), LogIndex(kEnd.value()));
+  Settle();
+  EXPECT_THAT(result, IsOk());
+  EXPECT_EQ(observer_.damages, 0);
+}
+
 TEST_F(LogRangeTest, LoadFailsIfTheFileHasOtherBytesNow) {
   Fill();
   const SegmentRange range = RangeFrom(5);
