@@ -263,7 +263,8 @@ void Log::FindMaxTimestampBatch(Offset end, BatchDone done) {
   }
   Run(std::move(plan), [this, end, best, cuts = truncations_,
                         done = std::move(done)](absl::StatusOr<ReadResult> result) mutable {
-    if (cuts != truncations_) return FindMaxTimestampBatch(end, std::move(done));
+    const bool is_best_deleted = best >= Offset(0) && best < start_offset_;
+    if (cuts != truncations_ || is_best_deleted) return FindMaxTimestampBatch(end, std::move(done));
     if (!result.ok()) return std::move(done)(ReadFailed(result.status()));
     if (!result->batches.empty()) {
       return std::move(done)(std::optional<Bytes>(std::move(result->batches.front())));

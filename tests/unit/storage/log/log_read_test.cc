@@ -1,3 +1,4 @@
+#include "common/types/log_start.h"
 #include "storage/format/frame.h"
 #include "tests/unit/storage/log/log_fixture.h"
 
@@ -248,6 +249,24 @@ TEST_F(LogReadTest, ATimestampIsFoundAmongTimestampsInDisorder) {
   EXPECT_EQ(ByTimestamp(11, Offset(8)), "50");
   EXPECT_EQ(ByTimestamp(81, Offset(8)), "90");
   EXPECT_EQ(ByTimestamp(91, Offset(8)), std::nullopt);
+}
+
+TEST_F(LogReadTest, TheLargestTimestampIsSearchedAgainIfItsBatchIsDeletedMeanwhile) {
+  Open();
+  Append("deleted", 1, 90);
+  AppendRoll();
+  Append("kept", 1, 50);
+  Append("beyond the end", 1, 70);
+  Write({Private(EntryKind::kSetLogStart, EncodeLogStart(Offset(1)))});
+  Settle();
+  fs_.SetReadsWouldBlock(true);
+  absl::StatusOr<std::optional<Bytes>> found;
+  log_->FindMaxTimestampBatch(Offset(2), [&found](auto batch) { found = std::move(batch); });
+  log_->OnCommitted(log_->last_index());
+  ASSERT_EQ(log_->start_offset(), Offset(1));
+  Settle();
+  ASSERT_TRUE(found.ok()) << found.status();
+  EXPECT_EQ(PayloadOf(found->value()), "kept");
 }
 
 TEST_F(LogReadTest, TheLargestTimestampBelowAnyEndIsFound) {
