@@ -48,8 +48,8 @@ constexpr Duration kPeerCheckInterval = Millis(500);
 // on this host from occupying a core for milliseconds at a time.
 absl::StatusOr<ResponseQueue::Stop> SendInBulk(ResponseQueue& output, ByteStream& stream,
                                                Broker& broker) {
-  constexpr size_t kSliceBytes = 512 << 10;
-  constexpr int kSlicesMax = 3;
+  constexpr size_t kSliceBytes = 1 << 20;
+  constexpr int kSlicesMax = 5;
   constexpr Duration kPause = Micros(200);
   if (!broker.has_active_producers()) return output.Send(stream, kPoolSendBytesMax, broker.clock());
   for (int i = 0; i < kSlicesMax; ++i) {
