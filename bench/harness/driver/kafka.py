@@ -24,6 +24,10 @@ TUNED = {
     "group.initial.rebalance.delay.ms": 0,
     "replica.fetch.wait.max.ms": 500,
     "num.recovery.threads.per.data.dir": 2,
+    # The kernel sizes the buffers, as it does for Garam. Kafka's defaults of 64 and 100 KiB slow large responses.
+    "socket.send.buffer.bytes": -1,
+    "socket.receive.buffer.bytes": -1,
+    "replica.socket.receive.buffer.bytes": -1,
 }
 
 HEAP = ["-Xms1g", "-Xmx1g", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20",

@@ -4,6 +4,7 @@ import contextlib
 import dataclasses
 import os
 import pathlib
+import socket
 import time
 
 TICKS = os.sysconf("SC_CLK_TCK")
@@ -102,6 +103,12 @@ def machine_time():
 
 def boot_id():
     return pathlib.Path("/proc/sys/kernel/random/boot_id").read_text().strip()
+
+
+def congestion_control() -> str:
+    """The algorithm that a new TCP connection uses."""
+    with socket.socket() as unconnected:
+        return unconnected.getsockopt(socket.IPPROTO_TCP, socket.TCP_CONGESTION, 16).rstrip(b"\0").decode()
 
 
 def machine_line():

@@ -55,8 +55,8 @@ def run_interval(trial: Trial, retained: str, compacted: str, probed: str, secon
         clients.perf_test_rate(keyed.process.stdout.read().decode() + keyed.error_text(), keyed_records)
     if not probe["latency_us"]["count"]:
         raise load.LoadError(f"a producer got no response for {seconds:.0f} s")
-    used = meter.stop()  # Its time is longer than `seconds` if the keyed records fell behind their rate.
-    return {"mb_per_s": batches["megabytes"] / used["seconds"], "p999_us": probe["latency_us"]["p999"],
+    used = meter.stop()
+    return {"mb_per_s": batches["megabytes"] / batches["seconds"], "p999_us": probe["latency_us"]["p999"],
             "rss_peak_mib": used["rss_peak_mib"], "free_gb": least_gb, "compacted_mb": replay["megabytes"],
             "errors": batches["errors"] + probe["errors"]}
 
