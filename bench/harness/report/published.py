@@ -1,4 +1,4 @@
-"""The results in the repository: a data file with all rows, and the tables and plots of bench/README.md."""
+"""The results in the repository: a data file with all rows of each run, and the tables and plots of bench/README.md."""
 
 import csv
 import io
@@ -8,7 +8,7 @@ import statistics
 from harness.clients import STOCK_CLIENTS, Result
 from harness.driver import table
 from harness.report import plots, summary, text
-from harness.report.rows import BESIDE_REPLAYS, Metric, Row
+from harness.report.rows import BESIDE_REPLAYS, OVER_TIME, Metric, Row
 from harness.report.summary import Line
 
 SERIES = ("kafka", "garam", "times_better", "floor")
@@ -17,6 +17,7 @@ COLUMNS = ("scenario", "what", "unit", *(name + suffix for name in SERIES for su
 STYLE = ("<style>text { font: 13px system-ui, sans-serif; fill: #1c2330 } .garam { fill: #1769c4 } "
          ".kafka { fill: #d9822b } .range { stroke: #1c2330 } .grid { stroke: #d9dee6 }</style>"
          '<rect width="100%" height="100%" fill="#fff"/>')
+COPY = "copy of 1,000 MB to an empty broker"
 
 #: By the name of a plot and its table: the scenario, the row in the data file, and the row's title on the page.
 SHOWN = {
@@ -32,9 +33,6 @@ SHOWN = {
         ("S3", "100 B, F, rate", "unbatched records after fsync"),
         ("S5", "1,000 partitions, F, rate", "1,000 partitions after fsync"),
         ("S6", "16 consumers at the highest rate, delivered", "delivery to 16 consumers"),
-        ("S7", "page cache, rate", "cached reads"),
-        ("S7", "page cache, broker CPU", "cached reads, broker CPU"),
-        ("S7", "cold, 4 consumers, producer's p99", "produce p99 beside four cold readers"),
         ("TLS", "batches, acks=all, F, rate", "batches after fsync"),
     ),
     "operation": (
@@ -46,29 +44,29 @@ SHOWN = {
         ("S9", "SIGKILL, Java, write stall", "write stall after SIGKILL, Java"),
         ("S9", "SIGSTOP, write stall", "write stall after SIGSTOP"),
         ("S10", "kill -9 of all brokers with 1,000 MB, until writable", "all brokers killed, until writable"),
-        ("S10", "copy of 1,000 MB to an empty broker, rate", "copy to an empty broker"),
-        ("S10", "copy of 1,000 MB to an empty broker, producer's p99 relative to before",
-         "rise of produce p99 during that copy"),
     ),
-}
-#: These follow the rows of SHOWN if the data has the first of them. Older results lack it.
-SHOWN_IF_MEASURED = {
-    "load": (
-        ("S2", "each system's kafka-producer-perf-test on Garam, rate", "each kafka-producer-perf-test on Garam"),
-        ("S1", "100 B, Garam F and Kafka P, librdkafka, p50", "one record, librdkafka, defaults, p50"),
-        ("S5", "12 partitions, Java, defaults, rate", "12 partitions, Java, defaults"),
-        ("S5", "1,000 partitions, Java, defaults, rate", "1,000 partitions, Java, defaults"),
-        ("S5", "1,000 partitions, 1 KiB batches, defaults, broker CPU", "small batches, defaults, broker CPU"),
+    "contested": (
+        ("S7", "page cache, rate", "cached reads"),
+        ("S7", "page cache, broker CPU", "cached reads, broker CPU"),
         *(("S7", f"page cache, {client}, first read, rate", f"first read, {client}") for client in STOCK_CLIENTS),
         *(("S7", f"page cache, {client}, rate", f"repeated read, {client}") for client in STOCK_CLIENTS),
         *(("S7", f"{BESIDE_REPLAYS}, {metric}", f"produce beside four replays, {metric}")
           for metric in ("p50", "p99", "consumers' rate")),
+        ("S7", "producer without consumers, p99", "produce p99 without readers"),
+        ("S7", "cold, 4 consumers, producer's p99", "produce p99 beside four cold readers"),
+        ("S7", "cold, 4 consumers, rate", "four cold readers"),
+        ("S10", f"{COPY}, rate", "start and copy on an idle cluster"),
+        ("S10", f"{COPY}, producer's p50 relative to before", "rise of produce p50 during a copy"),
+        ("S2", "each system's kafka-producer-perf-test on Garam, rate", "each kafka-producer-perf-test on Garam"),
+        ("S5", "12 partitions, Java, defaults, rate", "12 partitions, Java, defaults"),
+        ("S5", "1,000 partitions, Java, defaults, rate", "1,000 partitions, Java, defaults"),
+        ("S5", "1,000 partitions, 1 KiB batches, defaults, broker CPU", "small batches, defaults, broker CPU"),
+        ("S1", "100 B, Garam F and Kafka P, librdkafka, p50", "one record, librdkafka, defaults, p50"),
     ),
-    "operation": (
-        ("S10", "copy of 1,000 MB to an empty broker, producer's p50 relative to before",
-         "rise of produce p50 during that copy"),
-    ),
+    "mixed": tuple(("mixed load", f"for 900 s, {metric.label}", metric.label) for metric in OVER_TIME),
 }
+#: By the name of a data file, which holds one run: the tables that show it.
+TABLES = {"scenarios": ("load", "operation"), "contested": ("contested",), "mixed": ("mixed",)}
 
 
 def statistics_of(samples: list[float]) -> list[str]:
@@ -94,9 +92,8 @@ def shown_lines(data: str, name: str) -> list[Line]:
     """The lines of a table. Raises ValueError if the data lacks a row that it must show, or has only one system."""
     records = {(re.sub(r"^(S\d+) .*", r"\1", record["scenario"]), record["what"]): record
                for record in csv.DictReader(io.StringIO(data))}
-    added = SHOWN_IF_MEASURED[name]
     lines = []
-    for scenario, what, title in SHOWN[name] + (added if added[0][:2] in records else ()):
+    for scenario, what, title in SHOWN[name]:
         record = records.get((scenario, what))
         if record is None or not record["times_better"]:
             raise ValueError(f'the results do not compare the systems in "{scenario}: {what}"')
@@ -127,10 +124,10 @@ def with_table(page: str, name: str, lines: list[Line]) -> str:
     return page[:found.start(1)] + "\n".join(rows) + "\n" + page[found.end(1):]
 
 
-def files_of(data: str, page: str) -> dict[str, str]:
+def files_of(data: str, page: str, data_name: str = "scenarios") -> dict[str, str]:
     """The contents of the published files, by their paths below bench/."""
-    files = {"results/scenarios.csv": data}
-    for name in SHOWN:
+    files = {f"results/{data_name}.csv": data}
+    for name in TABLES[data_name]:
         lines = shown_lines(data, name)
         files[f"results/{name}.svg"] = plot(lines)
         page = with_table(page, name, lines)

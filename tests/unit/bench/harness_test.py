@@ -283,10 +283,11 @@ class DelayProxyTest(unittest.TestCase):
 
 
 class PublishedTest(unittest.TestCase):
-    def test_the_tables_and_plots_in_the_repository_show_the_data_file(self) -> None:
-        data, readme = ((BENCH / name).read_text("utf-8") for name in ("results/scenarios.csv", "README.md"))
-        for name, content in published.files_of(data, readme).items():
-            self.assertEqual((BENCH / name).read_text("utf-8"), content, "run bench/publish")
+    def test_the_tables_and_plots_in_the_repository_show_the_data_files(self) -> None:
+        for data_name in published.TABLES:
+            data, readme = ((BENCH / name).read_text("utf-8") for name in (f"results/{data_name}.csv", "README.md"))
+            for name, content in published.files_of(data, readme, data_name).items():
+                self.assertEqual((BENCH / name).read_text("utf-8"), content, f"run bench/publish --data {data_name}")
 
     def test_the_data_file_has_medians_and_ranges_as_plain_numbers(self) -> None:
         data = published.data_of(results_of(run("kafka", 0, {RTT: {"p50_us": 1200}}),
@@ -298,7 +299,7 @@ class PublishedTest(unittest.TestCase):
     def test_a_complete_run_has_all_rows_that_can_be_shown(self) -> None:
         data = published.data_of(every_row(7))
         for name, shown in published.SHOWN.items():
-            self.assertEqual(len(published.shown_lines(data, name)), len(shown + published.SHOWN_IF_MEASURED[name]))
+            self.assertEqual(len(published.shown_lines(data, name)), len(shown))
 
     def test_a_run_that_lacks_a_shown_row_is_rejected(self) -> None:
         data = published.data_of(results_of(run("garam", 0, {"rtt 100 B F": {"p50_us": 200}})))
