@@ -14,6 +14,8 @@ from tools.cluster.wire import Message
 REQUEST_SECONDS = 2.0
 NETWORK_EXCEPTION, GROUP_ID_NOT_FOUND = 13, 69
 READ_COMMITTED = 1
+#: A fetch that compaction overtakes is empty. After this many in a row, the checker reports the missing records.
+EMPTY_RESPONSES_MAX = 3
 
 
 class Failed(Exception):
@@ -32,6 +34,7 @@ class Position(typing.NamedTuple):
 class Fetched(typing.NamedTuple):
     log: Log
     next: Position
+    last_stable_offset: int
 
 
 def errors_in(message: Message) -> Iterator[int]:
@@ -124,7 +127,7 @@ class Client:
         aborted = [(each["producer_id"], each["first_offset"]) for each in row["aborted_transactions"] or []]
         log = [record for record in batches.without_aborted(found, aborted) if record[0] >= start.offset]
         end = Position(found[-1].last_offset + 1, found[-1].leader_epoch) if found else start
-        return Fetched(log, end)
+        return Fetched(log, end, row["last_stable_offset"])
 
     def resume(self, topic: str, start: Position) -> Fetched:
         """Fetches as a consumer with auto.offset.reset=earliest that detects a truncation (KIP-320)."""
@@ -147,8 +150,13 @@ class Client:
         self.end(topic)  # Fails while a new leader's high watermark may be stale.
         log: Log = []
         position = Position(0)
-        while (fetched := self.fetch(topic, position)).next.offset > position.offset:
+        empty_responses = 0
+        while empty_responses < EMPTY_RESPONSES_MAX:
+            fetched = self.fetch(topic, position)
             log += fetched.log
+            if fetched.next.offset >= fetched.last_stable_offset >= 0:
+                break
+            empty_responses = empty_responses + 1 if fetched.next.offset <= position.offset else 0
             position = fetched.next
         return log
 
