@@ -66,7 +66,7 @@ struct ShareWindow {
   std::string dead_letter_error{};  // Why the waiting dead letters cannot be stored, or empty.
   std::vector<Range> ranges{};      // Only the first ranges, if there are many.
   int64_t delayed = 0;  // The number of available offsets that wait for their retry backoff.
-  int64_t size = 0;     // What counts towards `record_locks_max`.
+  int64_t size = 0;     // The number of offsets that `record_locks_max` limits.
 
   int64_t Count(DeliveryState state) const { return counts[static_cast<size_t>(state)]; }
 };
