@@ -12,6 +12,7 @@
 #include "common/records/compression.h"
 #include "common/records/record_cursor.h"
 #include "common/status.h"
+#include "common/varint.h"
 
 namespace garam {
 namespace {
@@ -20,6 +21,11 @@ namespace {
 constexpr size_t kSourcePlainBytesMax = 16 << 20;
 // An upper bound for a letter without its key, its value, the source topic and the group.
 constexpr size_t kLetterOverheadBytes = 288;
+// Confluent's serializers can put the schema ID into these headers instead of the payload.
+constexpr std::string_view kKeySchemaIdHeader = "__key_schema_id";
+constexpr std::string_view kValueSchemaIdHeader = "__value_schema_id";
+// A longer header is not a schema ID.
+constexpr size_t kSchemaIdBytesMax = 1024;
 
 struct DeadLetter {
   Offset offset;
@@ -29,6 +35,8 @@ struct DeadLetter {
   bool key_generated = false;
   std::optional<std::string> key{};
   std::optional<std::string> value{};
+  std::optional<std::string> key_schema_id{};
+  std::optional<std::string> value_schema_id{};
   Compression source_codec = Compression::kNone;
 };
 
@@ -52,7 +60,33 @@ std::vector<DeadLetter> ListLetters(const LetterRequest& request, size_t bytes_m
   return letters;
 }
 
-// Copies keys and values into the letters, and removes the letters that exceed `bytes_max`.
+// Takes a length and that many bytes from a record that RecordCursor has checked. Nothing: null.
+std::optional<std::string_view> TakeRecordBytes(const char*& at, const char* end) {
+  int32_t length = -1;
+  if (!ReadVarint(at, end, length) || length < 0) return std::nullopt;
+  return std::string_view(std::exchange(at, at + length), static_cast<size_t>(length));
+}
+
+// `record` has a key or a value. Deserializers use the last header with a name.
+std::optional<std::string> SchemaIdIn(const RecordFields& record, std::string_view header) {
+  const char* const end = record.bytes.data() + record.bytes.size();
+  const std::string_view before = record.value.value_or(record.key);
+  const char* at = before.data() + before.size();
+  if (!record.value) TakeRecordBytes(at, end);
+  int32_t count = 0;
+  if (!ReadVarint(at, end, count)) return std::nullopt;
+  std::optional<std::string_view> id;
+  for (; count > 0; --count) {
+    const bool matches = TakeRecordBytes(at, end) == header;
+    const std::optional<std::string_view> value = TakeRecordBytes(at, end);
+    if (matches) id = value;
+  }
+  if (!id || id->size() > kSchemaIdBytesMax) return std::nullopt;
+  return std::string(*id);
+}
+
+// Copies keys and values with their schema IDs into the letters, and removes the letters that
+// exceed `bytes_max`.
 void CopySourceRecords(const LetterRequest& request, size_t bytes_max,
                        std::vector<DeadLetter>& letters) {
   size_t next = 0;  // The first letter whose record may still come.
@@ -79,8 +113,14 @@ void CopySourceRecords(const LetterRequest& request, size_t bytes_max,
       }
       DeadLetter& letter = letters[next++];
       letter.has_record = true;
-      if (record.has_key) letter.key = record.key;
-      letter.value = record.value;
+      if (record.has_key) {
+        letter.key = record.key;
+        letter.key_schema_id = SchemaIdIn(record, kKeySchemaIdHeader);
+      }
+      if (record.value) {
+        letter.value = record.value;
+        letter.value_schema_id = SchemaIdIn(record, kValueSchemaIdHeader);
+      }
       letter.source_codec = static_cast<Compression>(header.codec_bits());
       return true;
     };
@@ -107,6 +147,12 @@ void AppendLetter(const LetterRequest& request, const DeadLetter& letter, size_t
   };
   if (letter.key_generated) headers.push_back({"__dlq.errors.key.generated", "true"});
   if (letter.value_omitted) headers.push_back({"__dlq.errors.value.omitted", "true"});
+  if (letter.key_schema_id && letter.key && !letter.key_generated) {
+    headers.push_back({kKeySchemaIdHeader, *letter.key_schema_id});
+  }
+  if (letter.value_schema_id && letter.value && !letter.value_omitted) {
+    headers.push_back({kValueSchemaIdHeader, *letter.value_schema_id});
+  }
   AppendRecord(out, position, letter.key, letter.value, std::span<const HeaderView>(headers));
 }
 

@@ -1,4 +1,5 @@
-// Builds a record batch of dead letters, with Kafka's headers (KIP-1191).
+// Builds a record batch of dead letters, with Kafka's headers (KIP-1191). A copied key or value
+// keeps the header that has its schema ID.
 //
 // Threads: any. Pure. It may decompress and compress, so do not call it on an event loop.
 #pragma once

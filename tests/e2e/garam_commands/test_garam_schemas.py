@@ -347,7 +347,7 @@ def test_a_share_groups_letter_is_searched_and_corrected_through_its_original(he
     assert values(healthy, queue.topic)[2:] == [schema.framed(b"\0\x08\3" + unknown_field)]
 
 
-def test_a_share_groups_copy_lacks_a_schema_id_that_was_in_a_header(healthy, registry, tmp_path):
+def test_a_share_groups_copy_keeps_a_schema_id_that_was_in_a_header(healthy, registry, topic):
     schema, url = registry.schemas[0], ("--schema-registry", registry.url)
     queue = share_queue.Queue(healthy, {"errors.deadletterqueue.copy.record.enable": "true"})
     queue.create_letter_topic()
@@ -359,8 +359,10 @@ def test_a_share_groups_copy_lacks_a_schema_id_that_was_in_a_header(healthy, reg
     assert "0:0" in garam(healthy, *search, *url).stdout
 
     garam(healthy, "topic", "delete", queue.topic)
-    (tmp_path / "order.avsc").write_text(schema.text)
-    assert "0:0" in garam(healthy, *search, "--value-schema", tmp_path / "order.avsc").stdout
+    assert "0:0" in garam(healthy, *search, *url).stdout
+    assert consumed(healthy, queue.letter_topic, *url)[0]["decoded_value"] == {"id": 7, "name": "bad"}
+    garam(healthy, "dlq", "redrive", queue.letter_topic, "0:0", "--to", topic, "--allow-unchecked")
+    assert stored(healthy, topic)[0].headers() == [("__value_schema_id", schema.header())]
 
 
 def test_internal_topics(healthy, orders):

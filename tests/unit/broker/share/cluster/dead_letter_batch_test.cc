@@ -7,6 +7,7 @@
 
 #include "broker/records/batch_validation.h"
 #include "broker/share/cluster/dead_letter_checks.h"
+#include "common/records/batch_bytes.h"
 #include "common/records/record_cursor.h"
 #include "common/testing/status_matchers.h"
 #include "tests/unit/broker/batch_builder.h"
@@ -16,6 +17,7 @@ namespace {
 
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
+using ::testing::Not;
 
 class DeadLetterBatchTest : public ::testing::Test {
  protected:
@@ -114,6 +116,52 @@ TEST_F(DeadLetterBatchTest, CopiesRecordsFromEveryCodec) {
     base += 2;
   }
   EXPECT_THAT(Build(), ElementsAre("k=0", "k=2", "k=4", "k=6", "k=8"));
+}
+
+class LetterSchemaIdTest : public DeadLetterBatchTest {
+ protected:
+  // Returns the batch with the letter about this record.
+  std::string LetterFor(std::optional<std::string_view> key, std::optional<std::string_view> value,
+                        const std::vector<HeaderView>& headers) {
+    std::string batch(RecordBatchView::kHeaderBytes, '\0');
+    AppendRecord(batch, 0, key, value, headers);
+    FinishBatch(batch, 1, 0);
+    request_.records = SourceRecords{{Bytes::Take(std::move(batch))}, Offset(1)};
+    request_.ranges.clear();
+    Wait(0, 0);
+    Build();
+    return std::string(batch_.bytes.view());
+  }
+
+  const std::vector<HeaderView> ids_{{"__value_schema_id", "outdated"},
+                                     {"trace", "1"},
+                                     {"__value_schema_id", "value-id"},
+                                     {"__key_schema_id", "key-id"}};
+};
+
+// The byte before a header's value is twice its length.
+TEST_F(LetterSchemaIdTest, ACopyKeepsTheLastSchemaIdsAndNoOtherHeader) {
+  const std::string letter = LetterFor("k", "v", ids_);
+  EXPECT_THAT(letter, HasSubstr("__key_schema_id\14key-id"));
+  EXPECT_THAT(letter, HasSubstr("__value_schema_id\20value-id"));
+  EXPECT_THAT(letter, Not(HasSubstr("outdated")));
+  EXPECT_THAT(letter, Not(HasSubstr("trace")));
+  const std::string too_long(1025, 'x');
+  EXPECT_THAT(LetterFor("k", "v", {{"__value_schema_id", too_long}}), Not(HasSubstr("schema_id")));
+}
+
+TEST_F(LetterSchemaIdTest, OnlyACopiedKeyOrValueHasASchemaId) {
+  const auto only = [](const char* present, const char* absent) {
+    return ::testing::AllOf(HasSubstr(present), Not(HasSubstr(absent)));
+  };
+  EXPECT_THAT(LetterFor("k", std::nullopt, ids_), only("key-id", "value-id"));
+  EXPECT_THAT(LetterFor(std::nullopt, "", ids_), only("value-id", "key-id"));
+  topic_.max_message_bytes = 1000;
+  const std::string large = Incompressible(2000);
+  EXPECT_THAT(LetterFor("k", large, ids_), Not(HasSubstr("schema_id")));
+  topic_.cleanup_compact = request_.may_use_placeholders = true;
+  EXPECT_THAT(LetterFor("k", large, ids_), only("key-id", "value-id"));
+  EXPECT_THAT(LetterFor(large, "v", ids_), Not(HasSubstr("schema_id")));
 }
 
 TEST_F(DeadLetterBatchTest, KeepsNullAndEmptyApart) {
