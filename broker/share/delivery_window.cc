@@ -63,8 +63,12 @@ absl::Status CheckAcknowledgements(std::span<const Acknowledgement> acknowledgem
   return absl::OkStatus();
 }
 
-DeliveryWindow::DeliveryWindow(const ShareState& state, const RetryBackoff& backoff, MonoTime now)
-    : epochs_(state.epochs), start_(state.start), end_(state.start), backoff_(backoff) {
+DeliveryWindow::DeliveryWindow(const ShareState& state, const ShareSettings& settings, MonoTime now)
+    : epochs_(state.epochs),
+      start_(state.start),
+      end_(state.start),
+      backoff_(settings.backoff),
+      delivery_count_limit_(settings.delivery_count_limit) {
   GARAM_CHECK(start_ >= Offset(0));
   for (const DeliveryRange& range : state.ranges) {
     GARAM_CHECK(end_ <= range.first && range.first <= range.last);
@@ -74,7 +78,9 @@ DeliveryWindow::DeliveryWindow(const ShareState& state, const RetryBackoff& back
                                    ? std::min(range.delivery_count, kAvailableDeliveryCountMax)
                                    : range.delivery_count;
     Range loaded{range.last, range.state, deliveries, range.rejected};
-    if (!Mutated(Mutation::kShareDelayForgotten)) StartDelay(now, loaded);
+    if (!Mutated(Mutation::kShareDelayForgotten)) {
+      StartDelay(now, /*is_next_delay=*/deliveries + 1 < delivery_count_limit_, loaded);
+    }
     ranges_.emplace_hint(ranges_.end(), range.first, std::move(loaded));
     end_ = range.last + 1;
   }
@@ -134,27 +140,38 @@ void DeliveryWindow::Normalize() {
   has_retries_ = false;
   first_available_.reset();
   next_due_.reset();
-  next_expiration_.reset();
+  next_lock_check_.reset();
+  has_unstored_releases_ = false;
+  first_acquired_.reset();
   size_t finished_ranges = 0;
-  for (auto it = ranges_.begin(); it != ranges_.end(); ++it) {
-    auto& [first, range] = *it;
+  for (auto next = ranges_.begin(); next != ranges_.end();) {
+    auto& [first, range] = *next++;
     if (IsFinished(range.state)) ++finished_ranges;
     const bool joins_finished =
         backoff_.enabled() && IsFinished(range.state) && finished_ranges > kExactFinishedRangesMax;
-    for (auto next = std::next(it); next != ranges_.end(); next = ranges_.erase(next)) {
-      const Range& other = next->second;
-      if (other.state != range.state || other.delivery_count != range.delivery_count ||
-          other.rejected != range.rejected || other.lock != range.lock ||
-          other.delayed != range.delayed || other.due_at != range.due_at) {
-        if (!joins_finished || !IsFinished(other.state)) break;
-        if (other.state != range.state) range.state = DeliveryState::kArchived;
-        ++revision_;
-      }
-      range.last = other.last;
+    while (next != ranges_.end() && Join(range, next->second, joins_finished)) {
+      next = ranges_.erase(next);
     }
     Summarize(first, range);
   }
   CheckInvariants();
+}
+
+// Extends `range` over `next` if they need not be kept apart, and returns whether it did.
+bool DeliveryWindow::Join(Range& range, const Range& next, bool joins_finished) {
+  const bool is_equal =
+      next.state == range.state && next.delivery_count == range.delivery_count &&
+      next.rejected == range.rejected && next.lock == range.lock &&
+      next.has_next_delay == range.has_next_delay && next.delayed() == range.delayed() &&
+      (!range.delayed() || RoundUpDueTime(next.due_at) == RoundUpDueTime(range.due_at));
+  if (!is_equal) {
+    if (!joins_finished || !IsFinished(next.state)) return false;
+    if (next.state != range.state) range.state = DeliveryState::kArchived;
+    ++revision_;
+  }
+  range.last = next.last;
+  range.due_at = std::max(range.due_at, next.due_at);
+  return true;
 }
 
 void DeliveryWindow::Summarize(Offset first, const Range& range) {
@@ -165,17 +182,15 @@ void DeliveryWindow::Summarize(Offset first, const Range& range) {
   backoff_size_ += IsFinished(range.state) ? 1 : offsets;
   has_retries_ |= range.state == DeliveryState::kAvailable && range.delivery_count > 0;
   if (!first_available_ && range.MayBeAcquired()) first_available_ = first;
-  if (range.delayed) {
+  if (range.delayed()) {
     delayed_count_ += offsets;
     next_due_ = std::min(next_due_.value_or(MonoTime::max()), range.due_at);
   }
-  if (range.lock) {
-    next_expiration_ = std::min(next_expiration_.value_or(MonoTime::max()), range.lock->expires_at);
-  }
+  if (range.lock) SummarizeLock(first, range);
 }
 
 bool DeliveryWindow::Range::MayBeAcquired() const {
-  return (state == DeliveryState::kAvailable && !delayed) ||
+  return (state == DeliveryState::kAvailable && !delayed()) ||
          (Mutated(Mutation::kShareLockIgnored) && lock);
 }
 
@@ -183,7 +198,8 @@ void DeliveryWindow::CheckInvariants() const {
   const int64_t covered = std::accumulate(counts_.begin(), counts_.end(), int64_t{0});
   GARAM_CHECK(covered == end_ - start_, "the ranges have {} offsets, the window is [{}, {})",
               covered, start_.value(), end_.value());
-  GARAM_CHECK(next_expiration_.has_value() == (count(DeliveryState::kAcquired) > 0));
+  GARAM_CHECK((next_lock_check_ || has_unstored_releases_) ==
+              (count(DeliveryState::kAcquired) > 0));
   GARAM_CHECK(delayed_count_ <= count(DeliveryState::kAvailable));
   if (ranges_.empty()) return;
   GARAM_CHECK(ranges_.begin()->first == start_ && ranges_.rbegin()->second.last + 1 == end_);
@@ -192,17 +208,19 @@ void DeliveryWindow::CheckInvariants() const {
 
 ShareState DeliveryWindow::StateToStore() const {
   ShareState state{.start = start_, .epochs = epochs_};
+  if (backoff_.enabled()) state.ranges.reserve(ranges_.size());
   for (const auto& entry : ranges_) {
     DeliveryRange range = ToDeliveryRange(entry);
     if (range.state == DeliveryState::kAcquired) {
       range.state = DeliveryState::kAvailable;
-      --range.delivery_count;
+      if (!IsStoredAsReleased(entry.second)) --range.delivery_count;
     }
     if (range.state == DeliveryState::kAvailable && range.delivery_count == 0) continue;
-    // Ranges that differ only in the ends of their delays are stored as one.
+    // Ranges that differ only in their delays or locks are stored as one.
     DeliveryRange* const previous = state.ranges.empty() ? nullptr : &state.ranges.back();
-    if (entry.second.delayed && previous != nullptr && previous->last + 1 == range.first &&
-        previous->state == range.state && previous->delivery_count == range.delivery_count) {
+    if (backoff_.enabled() && range.state == DeliveryState::kAvailable && previous != nullptr &&
+        previous->last + 1 == range.first && previous->state == range.state &&
+        previous->delivery_count == range.delivery_count) {
       previous->last = range.last;
     } else {
       state.ranges.push_back(range);
@@ -219,10 +237,10 @@ std::optional<Offset> DeliveryWindow::NextOffset(int64_t size_max) const {
 std::vector<AcquiredRange> DeliveryWindow::Acquire(const Fetch& fetch,
                                                    const ShareSettings& settings, MonoTime now) {
   GARAM_CHECK(fetch.from <= end_ && fetch.limits.records_max > 0);
-  SetBackoff(settings.backoff);
-  const auto lock = std::make_shared<const Lock>(
-      Lock{fetch.member, now + std::max<Duration>(settings.lock_duration, kUnsentLockDurationMin),
-           fetch.id});
+  UseSettings(settings);
+  const std::shared_ptr<Lock> lock = NewLock(
+      fetch.member, std::max<Duration>(settings.lock_duration, kUnsentLockDurationMin), now);
+  lock->unsent_fetch = fetch.id;
   Acquisition acquisition(fetch.limits, settings.delivery_count_limit);
   Offset next = fetch.from;
   for (const LogBatch& batch : fetch.batches) {
@@ -252,8 +270,7 @@ void DeliveryWindow::ArchiveAvailable(Offset first, Offset last) {
 
 // Returns whether the fetch continues with the next batch.
 bool DeliveryWindow::AcquireInBatch(Offset first, Offset last, int64_t size_max,
-                                    const std::shared_ptr<const Lock>& lock,
-                                    Acquisition& acquisition) {
+                                    const std::shared_ptr<Lock>& lock, Acquisition& acquisition) {
   while (first <= last) {
     if (first == end_) {
       if (size() >= size_max) return false;
@@ -278,32 +295,6 @@ bool DeliveryWindow::AcquireInBatch(Offset first, Offset last, int64_t size_max,
   return acquisition.EndBatch();
 }
 
-void DeliveryWindow::MarkSent(int64_t fetch_id, const ShareSettings& settings, MonoTime now) {
-  std::shared_ptr<const Lock> sent;
-  for (auto& [first, range] : ranges_) {
-    if (!range.AwaitsFetch(fetch_id)) continue;
-    if (!sent) {
-      sent = std::make_shared<const Lock>(Lock{range.lock->member, now + settings.lock_duration});
-    }
-    range.lock = sent;
-  }
-  Normalize();
-}
-
-void DeliveryWindow::UndoAcquire(int64_t fetch_id) {
-  for (auto& [first, range] : ranges_) {
-    if (range.AwaitsFetch(fetch_id)) UndoDelivery(range);
-  }
-  Normalize();
-}
-
-void DeliveryWindow::UndoDelivery(Range& range) {
-  GARAM_CHECK(range.state == DeliveryState::kAcquired);
-  range.state = DeliveryState::kAvailable;
-  range.lock = nullptr;
-  --range.delivery_count;
-}
-
 absl::Status DeliveryWindow::CheckHeld(const std::string& member,
                                        const Acknowledgement& acknowledgement) const {
   if (acknowledgement.last < start_) return absl::OkStatus();
@@ -315,8 +306,9 @@ absl::Status DeliveryWindow::CheckHeld(const std::string& member,
        it != ranges_.end() && it->first <= acknowledgement.last; ++it) {
     if (it->second.HeldBy(member)) continue;
     return MakeError(Errc::kInvalidRecordState,
-                     it->second.lock ? "another member has acquired the record"
-                                     : "the record is not acquired; its lock may have expired");
+                     it->second.lock && !it->second.lock->released
+                         ? "another member has acquired the record"
+                         : "the record is not acquired; its lock may have expired");
   }
   return absl::OkStatus();
 }
@@ -325,24 +317,25 @@ absl::Status DeliveryWindow::Acknowledge(const std::string& member,
                                          std::span<const Acknowledgement> acknowledgements,
                                          const ShareSettings& settings, MonoTime now) {
   RETURN_IF_ERROR(CheckAcknowledgements(acknowledgements));
-  std::shared_ptr<const Lock> renewed;
+  std::shared_ptr<Lock> renewed;
+  std::shared_ptr<Lock> released;
   if (std::ranges::any_of(acknowledgements, &Acknowledgement::has_renewal)) {
     if (!settings.renewals) {
       return MakeError(Errc::kInvalidRecordState,
                        "share.renew.acknowledge.enable is false for this group");
     }
-    renewed = std::make_shared<const Lock>(Lock{member, now + settings.lock_duration});
+    renewed = NewLock(member, settings.lock_duration, now);
   }
   for (const Acknowledgement& each : acknowledgements) RETURN_IF_ERROR(CheckHeld(member, each));
-  SetBackoff(settings.backoff);
+  UseSettings(settings);
   for (const Acknowledgement& each : acknowledgements) {
     ForEachTypeRun(each, [&](Offset first, Offset last, AcknowledgeType type) {
       Update(first, last, [&](Range& range) {
         GARAM_CHECK(range.lock != nullptr);  // CheckHeld has passed, and no offset comes twice.
         if (type == AcknowledgeType::kRenew) {
-          if (!range.lock->unsent_fetch) range.lock = renewed;
+          Renew(renewed, range);
         } else if (type == AcknowledgeType::kRelease) {
-          ReleaseRange(settings, now, range);
+          ReleaseRange(settings, now, released, range);
         } else {
           Apply(type, settings, range);
         }
@@ -369,32 +362,6 @@ void DeliveryWindow::Apply(AcknowledgeType type, const ShareSettings& settings, 
     range.state = DeliveryState::kArchiving;
     range.rejected = type == AcknowledgeType::kReject;
   }
-}
-
-// The delivery counts only if the records were sent.
-void DeliveryWindow::ReleaseRange(const ShareSettings& settings, MonoTime now, Range& range) {
-  if (range.lock->unsent_fetch) return UndoDelivery(range);
-  Apply(AcknowledgeType::kRelease, settings, range);
-  StartDelay(now, range);
-}
-
-void DeliveryWindow::Release(const std::string& member, const ShareSettings& settings,
-                             MonoTime now) {
-  SetBackoff(settings.backoff);
-  for (auto& [first, range] : ranges_) {
-    if (range.HeldBy(member)) ReleaseRange(settings, now, range);
-  }
-  Normalize();
-}
-
-int64_t DeliveryWindow::ExpireLocks(const ShareSettings& settings, MonoTime now) {
-  const int64_t acquired = count(DeliveryState::kAcquired);
-  SetBackoff(settings.backoff);
-  for (auto& [first, range] : ranges_) {
-    if (range.lock && range.lock->expires_at <= now) ReleaseRange(settings, now, range);
-  }
-  Normalize();
-  return acquired - count(DeliveryState::kAcquired);
 }
 
 void DeliveryWindow::FollowLogStart(Offset log_start) {
@@ -430,11 +397,11 @@ WindowDescription DeliveryWindow::Describe(size_t ranges_max, MonoTime now) cons
   for (const auto& entry : ranges_) {
     if (description.ranges.size() == ranges_max) break;
     description.ranges.push_back({ToDeliveryRange(entry)});
-    if (const std::shared_ptr<const Lock>& lock = entry.second.lock) {
+    if (const std::shared_ptr<Lock>& lock = entry.second.lock) {
       description.ranges.back().member = lock->member;
       description.ranges.back().lock_remaining = std::max(lock->expires_at - now, Duration(0));
     }
-    if (entry.second.delayed) {
+    if (entry.second.delayed()) {
       description.ranges.back().delay_remaining = std::max(entry.second.due_at - now, Duration(0));
     }
   }

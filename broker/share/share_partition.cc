@@ -42,13 +42,13 @@ void CountAcknowledged(std::span<const Acknowledgement> acknowledgements, Offset
 
 SharePartition::Loaded::Loaded(SharePartition& owner, const ShareStateLoader::Loaded& loaded)
     : leader_epoch(loaded.owner.leader_epoch),
-      window(loaded.state, owner.context_.settings()->backoff, owner.context_.now()),
+      window(loaded.state, *owner.context_.settings(), owner.context_.now()),
       writer(owner.context_, loaded.owner, window,
-             {.stored = [&owner] { owner.OnWindowChanged(); },
+             {.stored = [&owner] { owner.OnStored(); },
               .fenced = [&owner] { owner.Close(absl::OkStatus()); }}),
       dead_letters(owner.context_, window, writer, [&owner] { owner.OnWindowChanged(); }) {}
 
-SharePartition::SharePartition(ShareContext context, std::function<void()> on_closed)
+SharePartition::SharePartition(ShareContext context, Closed on_closed)
     : context_(std::move(context)),
       on_closed_(std::move(on_closed)),
       group_bytes_(context_.resources.group_memory.Open(context_.key.group)),
@@ -79,13 +79,15 @@ void SharePartition::Close(const absl::Status& reason) {
   alarm_.Cancel();
   context_.partition->Unwatch(watch_);
   loader_.Stop();
+  std::optional<ShareStateWrite> unstored;
   if (loaded_) {
+    if (loaded_->window.has_unstored_releases()) unstored = loaded_->writer.NextWrite();
     loaded_->dead_letters.Stop();
     loaded_->writer.Stop(reason.ok() ? StateIsFenced() : reason);
   }
   UpdateUsage();
   context_.resources.group_memory.Close(context_.key.group);
-  on_closed_();
+  on_closed_(std::move(unstored));
   for (AcquireRequest& request : std::exchange(requests_, {})) request.End(reason);
   for (auto& [id, waiter] : std::exchange(waiters_, {})) std::move(waiter.wake)(reason);
 }
@@ -100,10 +102,17 @@ void SharePartition::OnPartitionChanged(size_t new_bytes) {
   WakeOne();
 }
 
+void SharePartition::OnStored() {
+  const int64_t expired = loaded_->window.MarkStored(loaded_->writer.stored_revision(),
+                                                     *context_.settings(), context_.now());
+  if (expired > 0) context_.resources.metrics.expired_locks.Add(static_cast<uint64_t>(expired));
+  OnWindowChanged();
+}
+
 void SharePartition::OnWindowChanged() {
   loaded_->writer.Flush();
   loaded_->dead_letters.Send();
-  if (const auto at = loaded_->window.next_expiration()) alarm_.ArmNoLaterThan(*at);
+  if (const auto at = loaded_->window.next_lock_check()) alarm_.ArmNoLaterThan(*at);
   if (const auto at = loaded_->window.next_delay_end()) alarm_.ArmNoLaterThan(*at);
   UpdateUsage();
   WakeOne();
@@ -114,7 +123,7 @@ void SharePartition::OnAlarm() {
   if (loaded_) {
     const std::shared_ptr<const ShareSettings> settings = context_.settings();
     context_.resources.metrics.expired_locks.Add(
-        static_cast<uint64_t>(loaded_->window.ExpireLocks(*settings, now)));
+        static_cast<uint64_t>(loaded_->window.CheckLocks(*settings, now)));
     loaded_->window.EndDelays(*settings, now);
     OnWindowChanged();
   }
@@ -189,7 +198,7 @@ void SharePartition::Release(const std::string& member) {
 void SharePartition::MarkSent(int64_t fetch_id) {
   if (!loaded_) return;
   loaded_->window.MarkSent(fetch_id, *context_.settings(), context_.now());
-  if (const auto at = loaded_->window.next_expiration()) alarm_.ArmNoLaterThan(*at);
+  if (const auto at = loaded_->window.next_lock_check()) alarm_.ArmNoLaterThan(*at);
 }
 
 void SharePartition::UndoAcquire(int64_t fetch_id) {

@@ -59,7 +59,10 @@ struct AcquireRequest {
 
 class SharePartition {
  public:
-  SharePartition(ShareContext context, std::function<void()> on_closed);
+  // Receives the last state if it has releases that are not stored yet.
+  using Closed = std::function<void(std::optional<ShareStateWrite>)>;
+
+  SharePartition(ShareContext context, Closed on_closed);
 
   // Starts loading. It may close at once; Acquire then reports why.
   void Start();
@@ -111,6 +114,7 @@ class SharePartition {
 
   void OnLoaded(const absl::StatusOr<ShareStateLoader::Loaded>& loaded);
   void OnPartitionChanged(size_t new_bytes);
+  void OnStored();
   void OnWindowChanged();
   void OnAlarm();
   void OnUnused();
@@ -134,7 +138,7 @@ class SharePartition {
   void WakeOne();
 
   const ShareContext context_;
-  const std::function<void()> on_closed_;
+  const Closed on_closed_;
   std::atomic<int64_t>& group_bytes_;  // Invalid once the share partition has closed.
   std::optional<absl::Status> closed_;
   Partition::WatchId watch_ = 0;

@@ -64,7 +64,7 @@ class PartitionResults {
 
 ShareService::ShareService(Env env) : resources_(std::make_unique<ShareResources>(std::move(env))) {
   for (size_t shard = 0; shard < resources_->env.executors.size(); ++shard) {
-    shards_.push_back(std::make_unique<ShareShard>(*resources_));
+    shards_.push_back(std::make_unique<ShareShard>(*resources_, shard));
   }
 }
 

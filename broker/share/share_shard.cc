@@ -1,5 +1,6 @@
 #include "broker/share/share_shard.h"
 
+#include <optional>
 #include <utility>
 
 #include "common/status.h"
@@ -27,7 +28,8 @@ absl::StatusOr<SharePartition*> ShareShard::Open(const std::string& group,
   }
   const SharePartitionKey key{group, partition->topic_id(), partition->index()};
   const size_t shard = partition->shard();
-  const auto on_closed = [this, key, shard] {
+  const auto on_closed = [this, key, shard](std::optional<ShareStateWrite> unstored) {
+    if (unstored) final_writes_.Start(*std::move(unstored));
     resources_.env.executors[shard]->Post(
         [destroyed_later = std::move(partitions_.extract(key).mapped())] {});
   };
@@ -40,6 +42,7 @@ absl::StatusOr<SharePartition*> ShareShard::Open(const std::string& group,
 
 void ShareShard::Stop() {
   stopped_ = true;
+  final_writes_.Stop();
   while (!partitions_.empty()) partitions_.begin()->second->Close(BrokerIsStopping());
 }
 

@@ -4,18 +4,21 @@
 // Ownership: ShareService. A pointer to a share partition is valid until the current task ends.
 #pragma once
 
+#include <cstddef>
 #include <map>
 #include <memory>
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "broker/share/final_writes.h"
 #include "broker/share/share_partition.h"
 
 namespace garam {
 
 class ShareShard {
  public:
-  explicit ShareShard(ShareResources& resources) : resources_(resources) {}
+  ShareShard(ShareResources& resources, size_t shard)
+      : resources_(resources), final_writes_(resources, shard) {}
 
   // Null unless the share partition is open.
   SharePartition* Find(const std::string& group, const Partition& partition) const;
@@ -27,6 +30,7 @@ class ShareShard {
  private:
   ShareResources& resources_;
   std::map<SharePartitionKey, std::unique_ptr<SharePartition>> partitions_;
+  FinalWrites final_writes_;
   bool stopped_ = false;
 };
 

@@ -14,6 +14,7 @@ ShareState JoinFinishedRanges(ShareState state) {
   constexpr size_t kExactRangesMax = 16;
   if (state.ranges.size() <= kExactRangesMax) return state;
   std::vector<DeliveryRange> joined;
+  joined.reserve(state.ranges.size());
   for (const DeliveryRange& range : state.ranges) {
     if (!joined.empty() && joined.back().last + 1 == range.first &&
         IsFinished(joined.back().state) && IsFinished(range.state)) {
@@ -104,6 +105,10 @@ void ShareStateWriter::Stop(const absl::Status& reason) {
   timeout_.Cancel();
   EndObservers(MakeError(Errc::kFencedStateEpoch, "the share partition has closed"));
   while (!waiters_.empty()) CompleteFirst(reason);
+}
+
+ShareStateWrite ShareStateWriter::NextWrite() const {
+  return {context_.key, owner_, sequence_, JoinFinishedRanges(window_.StateToStore())};
 }
 
 void ShareStateWriter::CompleteFirst(const absl::Status& status) {

@@ -21,6 +21,14 @@
 
 namespace garam {
 
+// The arguments of ShareBackend::Store.
+struct ShareStateWrite {
+  SharePartitionKey key;
+  ShareOwner owner;
+  int64_t sequence = 0;  // That of the previous attempt.
+  ShareState state{};
+};
+
 class ShareStateWriter {
  public:
   using Done = absl::AnyInvocable<void(absl::Status) &&>;
@@ -45,6 +53,8 @@ class ShareStateWriter {
   void AwaitWriteSince(MonoTime since, Done done);
   // Fails all waiters, and writes no more.
   void Stop(const absl::Status& reason);
+  // The write that would store the window's current revision.
+  ShareStateWrite NextWrite() const;
 
   uint64_t stored_revision() const { return stored_revision_; }
 

@@ -201,6 +201,7 @@ ShareFetchPlan ShareClient::PlanFetch(SimNode& node, const ShareMember& member,
 
 void ShareClient::ServeFetch(SimNode& node, const ShareFetchPlan& plan, uint64_t step) {
   if (plan.partitions.empty()) return OnResponse(step);
+  DescribeWindows(node);
   World& world = env_.world;
   std::vector<Part> parts;
   for (const std::shared_ptr<Partition>& partition : plan.partitions) {
@@ -327,6 +328,7 @@ void ShareClient::ServeAcknowledge(SimNode& node, const ShareMember& member,
     OnResponse(step);
   };
   node.core().shares().Acknowledge(member, std::move(requests), home(), done);
+  DescribeWindows(node);
 }
 
 void ShareClient::CloseSession() {
@@ -342,7 +344,22 @@ void ShareClient::CloseSession() {
     }
     env_.world.Trace(absl::StrCat(member.id, " closes its session on node ", node.id().value()));
     node.core().shares().Release(member, partitions);
+    DescribeWindows(node);
   });
+}
+
+// A delay that the console could show must survive a failover.
+void ShareClient::DescribeWindows(SimNode& node) {
+  if (!env_.options.shares.backoff.enabled()) return;
+  for (int32_t index = 0; index < env_.options.partitions; ++index) {
+    const auto partition = node.core().Find(kTopic, index);
+    if (!partition.ok()) continue;
+    node.core().shares().Describe(
+        kGroup, {*partition}, kShareRangesMax, home(),
+        [&ledger = env_.ledger((*partition)->group())](const std::vector<WindowDescription>& all) {
+          ledger.OnDescribed(all.front());
+        });
+  }
 }
 
 }  // namespace garam::sim

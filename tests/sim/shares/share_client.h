@@ -80,6 +80,7 @@ class ShareClient {
   void ServeAcknowledge(SimNode& node, const ShareMember& member, const Decisions& decisions,
                         uint64_t step);
   void CloseSession();
+  void DescribeWindows(SimNode& node);
 
   size_t home() const { return number_ % env_.options.shards; }
 

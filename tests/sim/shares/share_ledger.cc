@@ -50,7 +50,7 @@ void ShareLedger::Fail(Offset offset, const std::string& what) {
 
 ShareLedger::Request ShareLedger::OnFetch(const std::string& member, Moment at) {
   ++unseen_fetches_;
-  return {member, at, ++last_number_};
+  return {.member = member, .began = at, .number = ++last_number_, .arrived_at = world_.now()};
 }
 
 void ShareLedger::OnAcquired(const Request& fetch, Moment at, const AcquiredRecords& acquired) {
@@ -60,8 +60,11 @@ void ShareLedger::OnAcquired(const Request& fetch, Moment at, const AcquiredReco
   for (const AcquiredRange& range : acquired.ranges) {
     for (Offset offset = range.first; offset <= range.last; offset = offset + 1) {
       CheckDelivery(fetch, offset, range.delivery_count, acquired);
-      if (settings().backoff.enabled()) CheckDelay(fetch, offset, range.delivery_count);
-      TakeLock(fetch, at, offset);
+      TakeLock(fetch, at, offset, range.delivery_count);
+      if (!settings().backoff.enabled()) continue;
+      const Term epoch = at.epoch == fetch.began.epoch ? at.epoch : Term(0);
+      CheckDelay(fetch, epoch, offset, range.delivery_count);
+      AddDelivery(fetch, epoch, offset, range.delivery_count);
     }
   }
 }
@@ -130,38 +133,73 @@ void ShareLedger::CheckDelivery(const Request& fetch, Offset offset, int16_t cou
   }
 }
 
-// A failover can repeat a delivery count, so the delay counts from the earliest end of a delivery
-// with the previous count, at whichever leader.
-void ShareLedger::CheckDelay(const Request& fetch, Offset offset, int16_t count) {
-  constexpr Duration kResponseTimeMax = Millis(1);  // From the start of a lock to this call.
-  const MonoTime now = world_.now();
-  std::vector<Delivery>& deliveries = records_[offset].deliveries;
-  if (count > 1) {
-    MonoTime ended = now;
-    for (const Delivery& each : deliveries) {
-      if (each.count == count - 1) ended = std::min(ended, each.earliest_end);
-    }
-    const Duration delay = settings().backoff.After(static_cast<int16_t>(count - 1));
-    if (now - ended < OnFastestClock(delay)) {
-      Fail(offset, absl::StrCat("has delivery ", count, " after at most ",
-                                (now - ended) / Millis(1), " ms of ", delay / Millis(1), " ms"));
-    }
+// The guarantee of docs/share-groups.md#delays-and-leader-changes.
+void ShareLedger::CheckDelay(const Request& fetch, Term epoch, Offset offset, int16_t count) {
+  const Record& record = records_[offset];
+  for (const auto& [released, number] : record.released_at) {
+    if (released < count || number > fetch.number) continue;
+    return Fail(offset, absl::StrCat("has delivery ", count, " after delivery ", released,
+                                     " was shown as released"));
   }
+  std::optional<MonoTime> previous_end;
+  for (const Delivery& each : record.deliveries) {
+    // A retry is followed by its delay even if a failover has ended it.
+    if (each.count > 1 && each.count < settings().delivery_count_limit &&
+        each.number < fetch.number) {
+      CheckWaited(offset, each.count, each.fetched_at);
+    }
+    // A failover can repeat a count, so the delay counts from the earliest of those deliveries.
+    if (each.count != count - 1) continue;
+    const bool has_same_leader = epoch != Term(0) && epoch == each.epoch;
+    previous_end = std::min(previous_end.value_or(MonoTime::max()),
+                            has_same_leader ? each.earliest_end : each.earliest_store);
+  }
+  if (count == 1) return;
+  CheckWaited(offset, static_cast<int16_t>(count - 1), previous_end.value_or(world_.now()));
+}
+
+void ShareLedger::CheckWaited(Offset offset, int16_t previous_count, MonoTime since) {
+  const Duration waited = world_.now() - since;
+  const Duration delay = settings().backoff.After(previous_count);
+  if (waited >= OnFastestClock(delay)) return;
+  Fail(offset, absl::StrCat("is acquired at most ", waited / Millis(1), " ms after delivery ",
+                            previous_count, ", whose delay is ", delay / Millis(1), " ms"));
+}
+
+void ShareLedger::AddDelivery(const Request& fetch, Term epoch, Offset offset, int16_t count) {
+  constexpr Duration kResponseTimeMax = Millis(1);  // From the start of a lock to this call.
+  const MonoTime locked_at = world_.now() - kResponseTimeMax;
   const bool may_have_ended = gave_up_at_[fetch.member] > fetch.number;
   const Duration held = may_have_ended ? Duration(0) : OnFastestClock(settings().lock_duration);
-  deliveries.push_back({fetch.member, count, now - kResponseTimeMax + held});
+  Record& record = records_[offset];
+  record.deliveries.push_back({fetch.member, count, epoch, ++last_number_, fetch.arrived_at,
+                               locked_at + held / 2, locked_at + held});
+  if (count > 1) record.released_at.try_emplace(static_cast<int16_t>(count - 1), last_number_);
+}
+
+void ShareLedger::OnDescribed(const WindowDescription& window) {
+  const uint64_t number = ++last_number_;
+  for (const WindowDescription::Range& each : window.ranges) {
+    const DeliveryRange& range = each.range;
+    if (range.state != DeliveryState::kAvailable || range.delivery_count == 0) continue;
+    for (Offset offset = range.first; offset <= range.last; ++offset) {
+      records_[offset].released_at.try_emplace(range.delivery_count, number);
+    }
+  }
 }
 
 void ShareLedger::EndDeliveries(const std::string& member, Record& record) {
   for (Delivery& each : record.deliveries) {
-    if (each.member == member) each.earliest_end = std::min(each.earliest_end, world_.now());
+    if (each.member != member) continue;
+    each.earliest_store = std::min(each.earliest_store, world_.now());
+    each.earliest_end = std::min(each.earliest_end, world_.now());
   }
 }
 
 // The lock began between the request and the response. So the member holds the record from the
 // response until one lock duration after the request.
-void ShareLedger::TakeLock(const Request& fetch, Moment at, Offset offset) {
-  const Lock taken{fetch.member, fetch.number, fetch.began.now + settings().lock_duration};
+void ShareLedger::TakeLock(const Request& fetch, Moment at, Offset offset, int16_t count) {
+  const Lock taken{fetch.member, fetch.number, fetch.began.now + settings().lock_duration, count};
   if (at.epoch == Term(0) || at.epoch != fetch.began.epoch) return;
   if (at.now >= taken.until || gave_up_at_[fetch.member] > fetch.number) return;
   Lock& lock = records_[offset].locks[at.epoch];
@@ -180,6 +218,7 @@ ShareLedger::Request ShareLedger::OnAcknowledge(const std::string& member, Momen
     const Lock& held = record.locks[at.epoch];
     const bool holds = held.member == member && IsValid(held);
     request.held_until = std::min(request.held_until, holds ? held.until : MonoTime());
+    request.delivery_counts[offset] = held.delivery_count;
     if (type == AcknowledgeType::kRenew) continue;
     EndDeliveries(member, record);
     record.accepts += type == AcknowledgeType::kAccept ? 1 : 0;
@@ -210,6 +249,9 @@ void ShareLedger::OnAcknowledged(const Request& request, Moment at, const Decisi
     record.is_accepted |= is_accept;
     record.needs_letter |= is_reject && !settings().dead_letter_topic.empty();
     accepted_ += is_accept ? 1 : 0;
+    if (type == AcknowledgeType::kRelease) {
+      record.released_at.try_emplace(request.delivery_counts.at(offset), number);
+    }
     if (type != AcknowledgeType::kRenew) continue;
     Lock& lock = record.locks[request.began.epoch];
     if (lock.member == request.member) lock.until = request.began.now + settings().lock_duration;

@@ -42,6 +42,8 @@ class ShareLedger {
     Moment began{};
     uint64_t number = 0;    // Requests and responses are numbered in their order.
     MonoTime held_until{};  // The member certainly holds all acknowledged records until then.
+    MonoTime arrived_at{};  // For a fetch, by the world's clock.
+    std::map<Offset, int16_t> delivery_counts{};  // Those of the records that the member holds.
   };
   struct Letter {
     Offset offset;
@@ -69,6 +71,8 @@ class ShareLedger {
   void OnAcknowledged(const Request& request, Moment at, const Decisions& decisions,
                       const absl::Status& status);
   void OnSessionClosed(const std::string& member);
+  // Only with a retry backoff.
+  void OnDescribed(const WindowDescription& window);
 
   // The next state that was committed in __consumer_offsets.
   void OnStored(const ShareState& state);
@@ -94,14 +98,22 @@ class ShareLedger {
     std::string member{};
     uint64_t fetch = 0;
     MonoTime until{};
+    int16_t delivery_count = 0;
   };
   struct Delivery {
     std::string member{};
     int16_t count = 0;
-    MonoTime earliest_end{};  // By the world's clock. The record is not released before it.
+    Term epoch{};
+    uint64_t number = 0;  // That of the response.
+    // By the world's clock.
+    MonoTime fetched_at{};      // The arrival of the fetch. No successor had loaded the state yet.
+    MonoTime earliest_store{};  // The record is not stored as released before it.
+    MonoTime earliest_end{};    // Its leader does not release the record before it.
   };
   struct Record {
     std::vector<Delivery> deliveries{};  // Only with a retry backoff.
+    // By delivery count: the number of the first response that showed that delivery as released.
+    std::map<int16_t, uint64_t> released_at{};
     std::map<Term, Lock> locks{};
     int16_t delivery_count = 0;  // The highest one in a response.
     int accepts = 0;             // Those that were sent and not refused.
@@ -118,9 +130,11 @@ class ShareLedger {
                      const AcquiredRecords& acquired);
   void CheckAcrossHistories(ShareTruncationLedger::Event fetch, const AcquiredRecords& acquired);
   void CheckAllDelivered(Offset end);
-  void CheckDelay(const Request& fetch, Offset offset, int16_t count);
+  void CheckDelay(const Request& fetch, Term epoch, Offset offset, int16_t count);
+  void CheckWaited(Offset offset, int16_t previous_count, MonoTime since);
+  void AddDelivery(const Request& fetch, Term epoch, Offset offset, int16_t count);
   void EndDeliveries(const std::string& member, Record& record);
-  void TakeLock(const Request& fetch, Moment at, Offset offset);
+  void TakeLock(const Request& fetch, Moment at, Offset offset, int16_t count);
   bool IsValid(const Lock& lock) { return closed_at_[lock.member] < lock.fetch; }
   bool IsBelowLogStart(Offset offset) const { return offset < oracle_.log_start(group_); }
   bool MayHaveReachedLimit(const Record& record) const;

@@ -15,6 +15,13 @@ struct ModelRecord {
   MonoTime expires_at{};
   bool rejected = false;
   std::optional<MonoTime> delayed_since{};
+  bool has_next_delay = false;
+  bool is_released = false;            // Its lock only waits for a write.
+  bool is_stored_as_released = false;  // From the next write on.
+  bool awaits_write = false;
+
+  bool is_acquired() const { return state == DeliveryState::kAcquired; }
+  bool IsHeldBy(const std::string& holder) const { return member == holder && !is_released; }
 };
 
 // Acquired and delayed ranges can look equal and have different locks or times.
@@ -52,10 +59,12 @@ class WindowModel {
       Acknowledge(member);
     } else if (choice < 88) {
       window_.Release(member, settings_, now_);
-      ReleaseIf([&](const ModelRecord& record) { return record.member == member; });
+      for (ModelRecord& record : records_) {
+        if (record.IsHeldBy(member)) Acknowledge(AcknowledgeType::kRelease, record);
+      }
     } else if (choice < 92) {
-      window_.ExpireLocks(settings_, now_);
-      ReleaseIf([&](const ModelRecord& record) { return record.expires_at <= now_; });
+      window_.CheckLocks(settings_, now_);
+      CheckLocks();
     } else if (choice < 98) {
       WriteLetters();
     } else if (choice < 99) {
@@ -63,6 +72,7 @@ class WindowModel {
     } else {
       FailOver();
     }
+    if (has_backoff_ && Below(3) == 0) MarkStored();
     CompareRecords();
     CompareSummaries();
     CheckStoredState();
@@ -77,18 +87,24 @@ class WindowModel {
   ModelRecord& At(Offset offset) { return records_.at(static_cast<size_t>(offset.value())); }
 
   Duration DelayRemaining(const ModelRecord& record) const {
-    return *record.delayed_since + settings_.backoff.After(record.deliveries) - now_;
+    const auto count = static_cast<int16_t>(record.deliveries + (record.has_next_delay ? 1 : 0));
+    return *record.delayed_since + settings_.backoff.After(count) - now_;
   }
-  void StartDelay(ModelRecord& record) const {
+  bool IsDelayedIfReleased(const ModelRecord& record) const {
+    return settings_.backoff.enabled() && record.deliveries < settings_.delivery_count_limit;
+  }
+  void StartDelay(MonoTime from, ModelRecord& record) const {
     const bool is_retried = record.state == DeliveryState::kAvailable && record.deliveries > 0;
-    if (is_retried && settings_.backoff.enabled()) record.delayed_since = now_;
+    if (is_retried && settings_.backoff.enabled()) record.delayed_since = from;
   }
   // The settings change now and then.
   void EndDelays() {
+    const RetryBackoff before = settings_.backoff;
     if (Below(50) == 0) settings_.backoff = {Millis(10 * Below(4)), 2, Millis(70)};
     window_.EndDelays(settings_, now_);
     for (ModelRecord& record : records_) {
       if (record.delayed_since && DelayRemaining(record) <= Duration(0)) record.delayed_since = {};
+      if (settings_.backoff != before) record.awaits_write = record.is_stored_as_released;
     }
   }
 
@@ -129,22 +145,31 @@ class WindowModel {
     for (AcknowledgeType& type : sent.types) type = static_cast<AcknowledgeType>(Below(5));
     bool holds_all = true;
     for (Offset offset = sent.first; offset <= sent.last; ++offset) {
-      holds_all = holds_all && At(offset).member == member;
+      holds_all = holds_all && At(offset).IsHeldBy(member);
     }
     const size_t capacity = window_.range_capacity();
     ASSERT_EQ(window_.Acknowledge(member, {&sent, 1}, settings_, now_).ok(), holds_all);
     ASSERT_LE(window_.range_capacity(), capacity);
     for (Offset offset = sent.first; holds_all && offset <= sent.last; ++offset) {
-      Apply(sent.types[static_cast<size_t>(offset - sent.first) % sent.types.size()], At(offset));
+      Acknowledge(sent.types[static_cast<size_t>(offset - sent.first) % sent.types.size()],
+                  At(offset));
     }
   }
 
-  void Apply(AcknowledgeType type, ModelRecord& record) const {
+  void Acknowledge(AcknowledgeType type, ModelRecord& record) const {
     if (type == AcknowledgeType::kRenew) {
-      record.expires_at = now_ + settings_.lock_duration;
-      return;
+      record = {record.state, record.deliveries, record.member, now_ + settings_.lock_duration};
+    } else if (type == AcknowledgeType::kRelease && IsDelayedIfReleased(record)) {
+      record.expires_at = now_;
+      record.is_released = record.is_stored_as_released = record.awaits_write = true;
+    } else {
+      EndLock(type, record);
     }
-    record.member.clear();
+  }
+
+  void EndLock(AcknowledgeType type, ModelRecord& record) const {
+    const MonoTime expires_at = record.expires_at;
+    record = {.deliveries = record.deliveries};
     record.rejected = type == AcknowledgeType::kReject;
     const bool at_limit = record.deliveries == settings_.delivery_count_limit;
     record.state =
@@ -152,14 +177,30 @@ class WindowModel {
     if (type == AcknowledgeType::kGap) record.state = DeliveryState::kArchived;
     if (type == AcknowledgeType::kAccept) record.state = DeliveryState::kAcknowledged;
     if (type == AcknowledgeType::kRelease && !at_limit) record.state = DeliveryState::kAvailable;
-    StartDelay(record);
+    StartDelay(expires_at, record);
   }
 
-  template <class Condition>
-  void ReleaseIf(Condition condition) {
+  MonoTime NextCheckOf(const ModelRecord& record) const {
+    const bool is_to_store = !record.is_stored_as_released && IsDelayedIfReleased(record);
+    return record.expires_at - (is_to_store ? settings_.lock_duration / 2 : Duration(0));
+  }
+
+  void CheckLocks() {
     for (ModelRecord& record : records_) {
-      if (!record.member.empty() && condition(record)) Apply(AcknowledgeType::kRelease, record);
+      if (!record.is_acquired() || record.awaits_write || NextCheckOf(record) > now_) continue;
+      if (!record.is_stored_as_released && IsDelayedIfReleased(record)) {
+        record.is_stored_as_released = record.awaits_write = true;
+      } else {
+        EndLock(AcknowledgeType::kRelease, record);
+      }
     }
+  }
+
+  void MarkStored() {
+    window_.MarkStored(window_.revision(), settings_, now_);
+    window_.CheckLocks(settings_, now_);
+    for (ModelRecord& record : records_) record.awaits_write = false;
+    CheckLocks();
   }
 
   void WriteLetters() {
@@ -175,11 +216,13 @@ class WindowModel {
 
   // The next leader gets what was stored at the last change of the revision.
   void FailOver() {
-    window_ = DeliveryWindow(stored_, settings_.backoff, now_);
+    window_ = DeliveryWindow(stored_, settings_, now_);
     stored_revision_ = 0;
     for (ModelRecord& record : records_) {
-      if (!record.member.empty()) record = {DeliveryState::kAvailable, --record.deliveries};
-      StartDelay(record);
+      if (record.is_acquired() && !record.is_stored_as_released) --record.deliveries;
+      if (record.is_acquired()) record = {.deliveries = record.deliveries};
+      record.has_next_delay = record.deliveries + 1 < settings_.delivery_count_limit;
+      StartDelay(now_, record);
     }
   }
 
@@ -240,15 +283,15 @@ class WindowModel {
 
   void CompareSummaries() {
     std::optional<Offset> next_offset;
-    std::optional<MonoTime> next_expiration;
+    std::optional<MonoTime> next_lock_check;
     int64_t delayed = 0;
     for (Offset offset = window_.start(); offset < window_.end(); ++offset) {
       const ModelRecord& record = At(offset);
       delayed += record.delayed_since ? 1 : 0;
       const bool is_due = record.state == DeliveryState::kAvailable && !record.delayed_since;
       if (is_due && !next_offset) next_offset = offset;
-      if (record.state != DeliveryState::kAcquired) continue;
-      next_expiration = std::min(next_expiration.value_or(MonoTime::max()), record.expires_at);
+      if (!record.is_acquired() || record.awaits_write) continue;
+      next_lock_check = std::min(next_lock_check.value_or(MonoTime::max()), NextCheckOf(record));
     }
     int64_t size = 0;
     for (const auto& each : window_.Describe(kShareRangesMax, now_).ranges) {
@@ -258,7 +301,9 @@ class WindowModel {
     ASSERT_EQ(window_.size(), size);
     ASSERT_EQ(window_.delayed_count(), delayed);
     ASSERT_EQ(window_.NextOffset(settings_.record_locks_max), next_offset);
-    ASSERT_EQ(window_.next_expiration(), next_expiration);
+    ASSERT_EQ(window_.next_lock_check(), next_lock_check);
+    ASSERT_EQ(window_.has_unstored_releases(),
+              std::ranges::any_of(records_, &ModelRecord::awaits_write));
   }
 
   // Without a new revision, an acquisition may only split the stored ranges. Loading joins them.

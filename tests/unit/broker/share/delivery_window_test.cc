@@ -53,8 +53,11 @@ class DeliveryWindowTest : public ::testing::Test {
   absl::Status Ack(const std::string& member, int64_t first, int64_t last,
                    std::vector<AcknowledgeType> types) {
     const Acknowledgement acknowledgement{Offset(first), Offset(last), std::move(types)};
-    return window_.Acknowledge(member, {&acknowledgement, 1}, settings_, now_);
+    absl::Status status = window_.Acknowledge(member, {&acknowledgement, 1}, settings_, now_);
+    Store();
+    return status;
   }
+  void Store() { window_.MarkStored(window_.revision(), settings_, now_); }
 
   ShareSettings settings_;
   int64_t range_records_ = 500;
@@ -153,9 +156,9 @@ TEST_F(DeliveryWindowTest, ARenewalRestartsTheLockOfItsRecordsOnly) {
   now_ += Millis(20'000);
   ASSERT_THAT(Ack("a", 3, 3, {kRenew}), IsOk());
   EXPECT_EQ(window_.revision(), 0U);
-  EXPECT_EQ(window_.ExpireLocks(settings_, now_ + Millis(9999)), 0);
-  EXPECT_EQ(window_.ExpireLocks(settings_, now_ + Millis(10'000)), 9);
-  EXPECT_EQ(window_.next_expiration(), now_ + Millis(30'000));
+  EXPECT_EQ(window_.CheckLocks(settings_, now_ + Millis(9999)), 0);
+  EXPECT_EQ(window_.CheckLocks(settings_, now_ + Millis(10'000)), 9);
+  EXPECT_EQ(window_.next_lock_check(), now_ + Millis(30'000));
   settings_.renewals = false;
   EXPECT_THAT(Ack("a", 3, 3, {kRenew}), FailsWith(Errc::kInvalidRecordState));
 }
@@ -216,7 +219,7 @@ TEST_F(DeliveryWindowTest, UndoingAnAcquisitionLeavesALaterOneAlone) {
 TEST_F(DeliveryWindowTest, AFetchThatNeverEndsLosesItsRecordsWithoutADelivery) {
   MakeLog(1, 10);
   Acquire(1, "a", 10);
-  window_.ExpireLocks(settings_, now_ + settings_.lock_duration);
+  window_.CheckLocks(settings_, now_ + settings_.lock_duration);
   EXPECT_THAT(Fetch("b", 10), ElementsAre(Acquired(0, 9)));
 }
 
@@ -263,10 +266,12 @@ TEST_F(DelayedWindowTest, ExpiredLocksAndClosedSessionsDelayOnlySentRecords) {
   MakeLog(3, 1);
   Fetch("a", 1);
   Pass(30'000);
-  window_.ExpireLocks(settings_, now_);
+  window_.CheckLocks(settings_, now_);
+  Store();
   Fetch("b", 1);
   Acquire(1, "b", 1);
   window_.Release("b", settings_, now_);
+  Store();
   EXPECT_THAT(Fetch("c", 10), ElementsAre(Acquired(2, 2)));
   Pass(1000);
   EXPECT_THAT(Acquire(2, "c", 10), ElementsAre(Acquired(0, 1, 2)));
@@ -305,6 +310,7 @@ TEST_F(DelayedWindowTest, TransactionMarkersDoNotFillTheWindow) {
 TEST_F(DelayedWindowTest, RecordsThatSucceedInARetryDoNotFillTheWindow) {
   MakeLog(500, 2);
   settings_.record_locks_max = 100;
+  settings_.lock_duration = Millis(3'600'000);
   Fetch("slow", 2);
   for (int64_t first = 2; first < 1000; first += 2) {
     ASSERT_THAT(Fetch("a", 2), ElementsAre(Acquired(first, first + 1)));
@@ -321,6 +327,7 @@ TEST_F(DelayedWindowTest, AWindowFullOfDelayedRecordsTakesNoNewOnes) {
   settings_.record_locks_max = 100;
   Fetch("a", 500);
   window_.Release("a", settings_, now_);
+  Store();
   EXPECT_EQ(window_.NextOffset(100), std::nullopt);
   Pass(1000);
   EXPECT_THAT(Fetch("a", 500), ElementsAre(Acquired(0, 99, 2)));
@@ -345,6 +352,7 @@ TEST_F(DelayedWindowTest, NewSettingsApplyFromTheBeginningOfADelay) {
   MakeLog(1, 1);
   Fetch("a", 1);
   window_.Release("a", settings_, now_);
+  Store();
   settings_.backoff.initial = Millis(5000);
   Pass(4999);
   EXPECT_THAT(Fetch("a", 1), IsEmpty());
@@ -353,17 +361,33 @@ TEST_F(DelayedWindowTest, NewSettingsApplyFromTheBeginningOfADelay) {
   EXPECT_THAT(Fetch("a", 1), ElementsAre(Acquired(0, 0, 2)));
 }
 
+TEST_F(DelayedWindowTest, ARaisedLimitMakesALastAttemptWaitForItsOwnWrite) {
+  MakeLog(1, 1);
+  Fetch("a", 1);
+  now_ += Millis(15'000);
+  window_.CheckLocks(settings_, now_);
+  settings_.delivery_count_limit = 1;
+  window_.CheckLocks(settings_, now_);
+  Store();
+  EXPECT_THAT(window_.StateToStore().ranges, IsEmpty());
+  settings_.delivery_count_limit = 5;
+  EXPECT_EQ(window_.CheckLocks(settings_, now_ + Millis(15'000)), 0);
+  EXPECT_THAT(window_.StateToStore().ranges, ElementsAre(Stored(0, 0, kAvailable, 1)));
+  EXPECT_EQ(window_.MarkStored(window_.revision(), settings_, now_ + Millis(15'000)), 1);
+}
+
 TEST_F(DelayedWindowTest, ARecordBelowTheLogStartIsNoLongerDelayed) {
   MakeLog(3, 1);
   Fetch("a", 1);
   Fetch("b", 2);
   window_.Release("b", settings_, now_);
+  Store();
   window_.FollowLogStart(Offset(2));
   EXPECT_EQ(window_.delayed_count(), 1);
 }
 
-// Each call that ends delays visits all ranges, so their number must not grow with the window.
-TEST_F(DelayedWindowTest, ManyDelaysAreStoredAsOneRangeAndEndInFewCalls) {
+// Each change visits all ranges, so their number must not grow with that of the releases.
+TEST_F(DelayedWindowTest, ManyDelaysTakeFewRangesAndEndInFewCalls) {
   constexpr int64_t kRecords = 1000;
   MakeLog(1, kRecords);
   Fetch("a", 1);
@@ -371,6 +395,9 @@ TEST_F(DelayedWindowTest, ManyDelaysAreStoredAsOneRangeAndEndInFewCalls) {
     ASSERT_THAT(Ack("a", offset, offset, {kRelease}), IsOk());
   }
   EXPECT_THAT(window_.StateToStore().ranges, ElementsAre(Stored(0, kRecords - 1, kAvailable, 1)));
+  const WindowDescription window = window_.Describe(kShareRangesMax, now_);
+  EXPECT_EQ(window.ranges.size(), 10U);
+  EXPECT_EQ(window.ranges.back().delay_remaining, Millis(1000) - Micros(100)) << "the longest";
   EXPECT_FALSE(window_.EndDelays(settings_, now_));
   int calls = 0;
   for (; window_.next_delay_end(); ++calls) {
