@@ -9,6 +9,7 @@
 #include <memory>
 #include <sstream>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -60,17 +61,20 @@ void Run(const char* schema_path, const char* records_path, const char* payloads
     lines << absl::Base64Escape(payloads.back()) << '\n';
   }
   if (payloads.empty() || !lines.flush()) Fail("no payloads were written");
-  const auto by_text = ValueOf(browse::NewTextFilter("absent", browse::Syntax::kText, false));
-  // Every customer ID is below this one.
-  const auto field = [](browse::Comparison comparison) {
-    return ValueOf(browse::NewFieldFilter("customer.id", comparison, "1348206"));
-  };
-  fmt::print(R"({{"decode": {}, "search for text": {}, "field equals": {}, "field exceeds": {}}})"
-             "\n",
-             Rate(*schema, payloads, nullptr, seconds),
-             Rate(*schema, payloads, by_text.get(), seconds),
-             Rate(*schema, payloads, field(browse::Comparison::kEqual).get(), seconds),
-             Rate(*schema, payloads, field(browse::Comparison::kGreater).get(), seconds));
+  using enum browse::Comparison;
+  using enum browse::Syntax;
+  // Every customer ID and every weight is below the operand.
+  const std::pair<std::string_view, std::unique_ptr<browse::Filter>> searches[] = {
+      {"search for text", ValueOf(browse::NewTextFilter("sku-x", kText, false))},
+      {"search for regex", ValueOf(browse::NewTextFilter("sku-[0-9]+x", kRe2, false))},
+      {"field equals", ValueOf(browse::NewFieldFilter("customer.id", kEqual, "1348206"))},
+      {"field exceeds", ValueOf(browse::NewFieldFilter("customer.id", kGreater, "1348206"))},
+      {"field in array", ValueOf(browse::NewFieldFilter("items[*].weight", kGreater, "100"))}};
+  fmt::print(R"({{"decode": {})", Rate(*schema, payloads, nullptr, seconds));
+  for (const auto& [name, filter] : searches) {
+    fmt::print(R"(, "{}": {})", name, Rate(*schema, payloads, filter.get(), seconds));
+  }
+  fmt::print("}}\n");
 }
 
 }  // namespace

@@ -3,9 +3,11 @@
 #include <fmt/format.h>
 
 #include <charconv>
+#include <utility>
 
 #include "client/core/hint.h"
 #include "common/status.h"
+#include "common/text/numbers.h"
 
 namespace garam::browse {
 namespace {
@@ -27,26 +29,26 @@ bool TakePathCharacter(std::string_view& rest, char wanted) {
 absl::StatusOr<PathStep> TakeQuotedName(std::string_view& rest) {
   const char quote = rest.front();
   rest.remove_prefix(1);
-  PathStep step{.kind = PathStep::Kind::kMember};
+  std::string name;
   while (!TakePathCharacter(rest, quote)) {
     if (rest.empty()) return InvalidFieldPath("a closing quote", rest);
     if (TakePathCharacter(rest, '\\') && !rest.starts_with(quote) && !rest.starts_with('\\')) {
       return InvalidFieldPath("a quote or a backslash after the backslash", rest);
     }
-    step.name += rest.front();
+    name += rest.front();
     rest.remove_prefix(1);
   }
-  return step;
+  return PathStep{.name = std::move(name)};
 }
 
 absl::StatusOr<PathStep> TakeSubscript(std::string_view& rest) {
   if (rest.starts_with('"') || rest.starts_with('\'')) return TakeQuotedName(rest);
   if (TakePathCharacter(rest, '*')) return PathStep{};
-  PathStep step{.kind = PathStep::Kind::kElement};
-  const auto [end, error] = std::from_chars(rest.data(), rest.data() + rest.size(), step.index);
+  size_t index = 0;
+  const auto [end, error] = std::from_chars(rest.data(), rest.data() + rest.size(), index);
   if (error != std::errc()) return InvalidFieldPath("an index from 0, * or a quoted name", rest);
   rest.remove_prefix(static_cast<size_t>(end - rest.data()));
-  return step;
+  return PathStep{.index = index};
 }
 
 absl::StatusOr<PathStep> TakeName(std::string_view& rest, bool has_wildcards) {
@@ -54,7 +56,9 @@ absl::StatusOr<PathStep> TakeName(std::string_view& rest, bool has_wildcards) {
   if (name.empty()) return InvalidFieldPath("a name", rest);
   rest.remove_prefix(name.size());
   if (has_wildcards && name == "*") return PathStep{};
-  return PathStep{.kind = PathStep::Kind::kMember, .name = std::string(name)};
+  PathStep step{.name = std::string(name)};
+  if (size_t index = 0; ParseNumber(name, index)) step.index = index;
+  return step;
 }
 
 }  // namespace

@@ -22,6 +22,7 @@ inline constexpr size_t kQueryBytesMax = 512;
 
 enum class Match : uint8_t {
   kNo,
+  kBinary,  // Nothing matched, and the value is binary data, in which a field filter finds nothing.
   kUnknown,  // Nothing matched, but a limit prevented a part from being examined.
   kYes,
 };
@@ -60,8 +61,8 @@ absl::StatusOr<std::unique_ptr<Filter>> NewTextFilter(const std::string& query, 
 enum class Comparison : uint8_t { kEqual, kNotEqual, kContains, kLess, kGreater, kExists };
 
 // Compares a field of a JSON document with `operand`. `path` is as in field_path.h. Without an
-// index, it continues in every element of an array. 64-bit integers are compared exactly. A
-// document is examined up to its first error.
+// index, it continues in every element of an array. Numbers are compared exactly. Values off the
+// path are not validated, and a syntax error along the path ends the examination.
 absl::StatusOr<std::unique_ptr<Filter>> NewFieldFilter(const std::string& path,
                                                        Comparison comparison,
                                                        const std::string& operand);

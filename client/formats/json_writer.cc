@@ -161,7 +161,19 @@ void JsonWriter::Decimal(int64_t unscaled, int scale) {
 }
 
 void JsonWriter::Real(float value) { WriteReal(value, *this); }
-void JsonWriter::Real(double value) { WriteReal(value, *this); }
+
+// Most doubles in records have few decimal places, and an integer is much faster to format. No
+// other number of up to 15 digits reads as the same double, so the result is the shortest.
+void JsonWriter::Real(double value) {
+  constexpr int kPlacesMax = 4;
+  constexpr double kFactor = 1e4, kMagnitudeMax = 1e11;
+  if (value == 0 || !(std::abs(value) < kMagnitudeMax)) return WriteReal(value, *this);
+  auto unscaled = static_cast<int64_t>(value * kFactor + std::copysign(0.5, value));
+  if (static_cast<double>(unscaled) / kFactor != value) return WriteReal(value, *this);
+  int places = kPlacesMax;
+  for (; places > 0 && unscaled % 10 == 0; --places) unscaled /= 10;
+  Decimal(unscaled, places);
+}
 
 absl::StatusOr<std::string> JsonWriter::Finish() && {
   if (is_full_) {

@@ -23,6 +23,8 @@ Match MatchField(std::string json, const std::string& path, Comparison compariso
 TEST(RecordFilterTest, TextIsLiteralAndIgnoresCase) {
   EXPECT_EQ(MatchText("A.C", "xa.cx"), Match::kYes);
   EXPECT_EQ(MatchText("a.c", "abc"), Match::kNo);
+  EXPECT_EQ(MatchText("sku", "박 SKU"), Match::kYes);
+  EXPECT_EQ(MatchText("é", "É"), Match::kYes);
   EXPECT_EQ(MatchText("abc", std::string("\xff\0\xc3", 3) + "abc"), Match::kYes);
   EXPECT_EQ(MatchOfValue(**NewTextFilter("A", Syntax::kText, true), "a"), Match::kNo);
 }
@@ -118,6 +120,10 @@ TEST(RecordFilterTest, FieldPathsMayHaveARootIndexesAndQuotedNames) {
                                                        {"$.id", ""},
                                                        {"items[0].qty", "2 "},
                                                        {"items[1]", "6 "},
+                                                       {"items.0.qty", "2 "},
+                                                       {"$.items.2.qty", "7 "},
+                                                       {"items.0.tags.1.0", "4 "},
+                                                       {R"(items["0"].qty)", ""},
                                                        {"items[2].qty", "7 "},
                                                        {"items[3].qty", ""},
                                                        {"items[*].qty", "2 7 "},
@@ -146,6 +152,19 @@ TEST(RecordFilterTest, FieldPathsFindNamesThatLookLikeSyntax) {
   EXPECT_EQ(MatchField(json, "a.*", Comparison::kEqual, "2"), Match::kNo);
 }
 
+TEST(RecordFilterTest, ANumberInAFieldPathIsAlsoAName) {
+  EXPECT_EQ(MatchField(R"({"a": {"0": 1}})", "$.a.0", Comparison::kEqual, "1"), Match::kYes);
+  EXPECT_EQ(MatchField(R"({"a": [5, {"0": 1}]})", "a.0", Comparison::kEqual, "1"), Match::kYes);
+}
+
+TEST(RecordFilterTest, FieldFilterReportsABinaryValue) {
+  const auto filter = *NewFieldFilter("a", Comparison::kEqual, "1");
+  for (const char* value : {"\xff", "\2\6bad", "{\6bad"}) {
+    EXPECT_EQ(MatchOfValue(*filter, value), Match::kBinary);
+  }
+  EXPECT_EQ(filter->MatchRecord({.contents = {"\xff", "{}", {{"h", "\1"}}}}, {}), Match::kNo);
+}
+
 TEST(RecordFilterTest, InvalidFieldPathsAreRejected) {
   for (const char* path : {"", "a.", "$..a", "a[", "a[]", "a[-1]", "a[0", "a[0]b", "a]", "a[1:2]",
                            "a[?(@.b)]", "a['b", "a['b\\", "a['\\n']", "a[99999999999999999999]"}) {
@@ -161,7 +180,9 @@ TEST(RecordFilterTest, FieldFilterContinuesAfterBadDocuments) {
   const auto filter = *NewFieldFilter("a", Comparison::kEqual, "1");
   EXPECT_EQ(MatchOfValue(*filter, std::string(1 << 20, '[')), Match::kUnknown);
   EXPECT_EQ(MatchOfValue(*filter, R"({"a": "\n unfinished)"), Match::kNo);
-  EXPECT_EQ(MatchOfValue(*filter, "\xff"), Match::kNo);
+  EXPECT_EQ(MatchOfValue(*filter, "text"), Match::kNo);
+  EXPECT_EQ(MatchOfValue(*filter, R"({"b": NaN, "a": 1})"), Match::kYes);
+  EXPECT_EQ(MatchOfValue(*filter, R"({"a": 1x})"), Match::kNo);
   EXPECT_EQ(MatchOfValue(*filter, R"({"a": 1})"), Match::kYes);
   EXPECT_EQ(MatchOfValue(*filter, R"({"a": 2})"), Match::kNo);
 }

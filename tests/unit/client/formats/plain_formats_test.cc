@@ -1,9 +1,15 @@
 // JSON Schema, and Kafka's serializers for numbers and UUIDs.
 #include <gtest/gtest.h>
 
+#include <cmath>
+#include <cstdint>
+#include <random>
 #include <string>
+#include <utility>
 
+#include "client/formats/json_writer.h"
 #include "client/formats/limits.h"
+#include "client/formats/numbers.h"
 #include "client/formats/primitives.h"
 #include "tests/unit/client/formats/schema_helpers.h"
 
@@ -73,6 +79,21 @@ TEST(PrimitivesTest, RejectOtherInput) {
   }
   EXPECT_THAT(Problem(EncodePrimitive(Primitive::kDouble, "inf")), HasSubstr("is not a double"));
   EXPECT_THAT(Problem(DecodePrimitive(Primitive::kUuid, Repeated("a", 36))), HasSubstr("8-4-4"));
+}
+
+TEST(JsonWriterTest, WritesAShortDecimalLikeAnyOtherDouble) {
+  std::mt19937_64 random(1);
+  for (int i = 0; i < 20'000; ++i) {
+    const auto bits = static_cast<int64_t>(random());
+    const auto digits = static_cast<double>(bits >> (random() % 64));
+    const double decimal = digits / std::pow(10.0, static_cast<double>(random() % 7));
+    for (const double value : {decimal, -decimal, std::nextafter(decimal, 1.0)}) {
+      JsonWriter out(0, 100);
+      out.Real(value);
+      RealBuffer buffer;
+      ASSERT_EQ(Text(std::move(out).Finish()), FormatReal(value, buffer));
+    }
+  }
 }
 
 }  // namespace
