@@ -35,6 +35,14 @@ std::optional<bool> FlagIn(const Options& options, std::string_view name) {
   return std::nullopt;
 }
 
+// Whether a source has a field map<K, V>. The parser sets the option of its entry type, but leaves
+// that of a declared entry type uninterpreted.
+bool HasMapSyntax(const pb::RepeatedPtrField<pb::DescriptorProto>& types) {
+  return std::any_of(types.begin(), types.end(), [](const pb::DescriptorProto& type) {
+    return type.options().map_entry() || HasMapSyntax(type.nested_type());
+  });
+}
+
 // Removes what does not affect records: options, services, extensions and reserved ranges.
 // libprotobuf would interpret options recursively, and compare each range with each field.
 class Trimmer {
@@ -144,6 +152,8 @@ class ProtobufLinker {
     return absl::OkStatus();
   }
 
+  void SkipMapEntries() { types_->counts_map_entries = false; }
+
   // Links the file and its imports. Returns false if no file has this name.
   absl::StatusOr<bool> Link(const std::string& name) {
     if (types_->pool.FindFileByName(name) != nullptr) return true;
@@ -225,11 +235,16 @@ class ProtobufLinker {
 }  // namespace
 
 absl::StatusOr<ProtobufTypesPtr> LinkProtoFiles(std::string_view text,
-                                                std::span<const Reference> references) {
+                                                std::span<const Reference> references,
+                                                SchemaOrigin origin) {
   const std::string root = "(schema)";
   ProtobufLinker linker;
   ASSIGN_OR_RETURN(pb::FileDescriptorProto own, ReadProtoFile(text));
   own.set_name(root);
+  const bool is_source = !FromBase64(text);
+  if (origin == SchemaOrigin::kRegistry && is_source && HasMapSyntax(own.message_type())) {
+    linker.SkipMapEntries();
+  }
   RETURN_IF_ERROR(linker.Offer(std::move(own)));
   for (const Reference& reference : references) {
     absl::StatusOr<pb::FileDescriptorProto> file = ReadProtoFile(reference.text);

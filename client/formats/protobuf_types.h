@@ -21,11 +21,13 @@ struct ProtobufTypes {
   // Each file follows its imports. The last is the schema's own.
   std::vector<const google::protobuf::FileDescriptor*> files;
   size_t memory_bytes = 0;
+  bool counts_map_entries = true;  // In the message indexes of the schema's own file.
 };
 using ProtobufTypesPtr = std::shared_ptr<const ProtobufTypes>;
 
 absl::StatusOr<ProtobufTypesPtr> LinkProtoFiles(std::string_view text,
-                                                std::span<const Reference> references);
+                                                std::span<const Reference> references,
+                                                SchemaOrigin origin);
 absl::StatusOr<ProtobufTypesPtr> LinkDescriptorSet(std::string_view bytes);
 
 }  // namespace garam::formats

@@ -129,7 +129,7 @@ class ProtobufSchema final : public BoundedSchema {
       const int count =
           message != nullptr ? message->nested_type_count() : file.message_type_count();
       if (index < 0 || index >= count) return NoMessageAt(indexes);
-      message = message != nullptr ? message->nested_type(index) : file.message_type(index);
+      message = message != nullptr ? NestedAt(*message, index) : file.message_type(index);
     }
     if (message->options().map_entry()) return NoMessageAt(indexes);
     return SchemaPtr(std::make_shared<ProtobufSchema>(types_, *message));
@@ -152,12 +152,32 @@ class ProtobufSchema final : public BoundedSchema {
     std::vector<int32_t> indexes;
     if (message_.file() != types_->files.back()) return indexes;
     for (const Descriptor* each = &message_; each != nullptr; each = each->containing_type()) {
-      indexes.insert(indexes.begin(), each->index());
+      indexes.insert(indexes.begin(), IndexOf(*each));
     }
     return indexes;
   }
 
  private:
+  bool IsCounted(const Descriptor& message) const {
+    return types_->counts_map_entries || !message.options().map_entry();
+  }
+
+  const Descriptor* NestedAt(const Descriptor& outer, int index) const {
+    for (int i = 0, counted = 0; i < outer.nested_type_count(); ++i) {
+      if (IsCounted(*outer.nested_type(i)) && counted++ == index) return outer.nested_type(i);
+    }
+    return outer.nested_type(index);  // The writer must have counted the entry types.
+  }
+
+  int32_t IndexOf(const Descriptor& message) const {
+    const Descriptor* const outer = message.containing_type();
+    int32_t index = message.index();
+    for (int i = 0; outer != nullptr && i < message.index(); ++i) {
+      if (!IsCounted(*outer->nested_type(i))) --index;
+    }
+    return index;
+  }
+
   static absl::Status NoMessageAt(std::span<const int32_t> indexes) {
     const auto shown = indexes.first(std::min<size_t>(indexes.size(), kDefinitionDepthMax));
     return absl::NotFoundError(
@@ -189,7 +209,7 @@ absl::StatusOr<SchemaPtr> Schema::MessageAt(std::span<const int32_t>) const {
 absl::StatusOr<SchemaPtr> Schema::MessageNamed(std::string_view) const { return HasNoMessages(); }
 
 absl::StatusOr<SchemaPtr> ParseSchema(SchemaType type, std::string_view text,
-                                      std::span<const Reference> references) {
+                                      std::span<const Reference> references, SchemaOrigin origin) {
   if (references.size() > kReferencesMax) {
     return absl::InvalidArgumentError(
         fmt::format("the schema has more than {} references", kReferencesMax));
@@ -202,7 +222,7 @@ absl::StatusOr<SchemaPtr> ParseSchema(SchemaType type, std::string_view text,
     return SchemaPtr(std::make_shared<AvroSchema>(std::move(types)));
   }
   if (type == SchemaType::kProtobuf) {
-    ASSIGN_OR_RETURN(const ProtobufTypesPtr types, LinkProtoFiles(text, references));
+    ASSIGN_OR_RETURN(const ProtobufTypesPtr types, LinkProtoFiles(text, references, origin));
     return ProtobufSchema::OfFirstMessage(types);
   }
   ASSIGN_OR_RETURN(const Json json, ParseJson(text));

@@ -27,6 +27,10 @@ struct Reference {
   std::string text;
 };
 
+// The origin of a .proto text decides whether message indexes count the entry types of its map
+// fields (docs/design/schemas.md).
+enum class SchemaOrigin { kRegistry, kFile };
+
 class Schema;
 using SchemaPtr = std::shared_ptr<const Schema>;
 
@@ -64,7 +68,8 @@ class Schema {
 // `references` has the direct and the indirect references, in any order. For Protobuf, each text is
 // the source of a .proto file or a FileDescriptorProto in base64.
 absl::StatusOr<SchemaPtr> ParseSchema(SchemaType type, std::string_view text,
-                                      std::span<const Reference> references = {});
+                                      std::span<const Reference> references = {},
+                                      SchemaOrigin origin = SchemaOrigin::kRegistry);
 
 // A serialized FileDescriptorSet (`protoc --include_imports -o`) or FileDescriptorProto, which may
 // be in base64. The schema's file is the last of the set that defines a message, but MessageNamed

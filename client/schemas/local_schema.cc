@@ -41,7 +41,8 @@ absl::StatusOr<formats::SchemaPtr> ParseProtoFile(const std::string& path,
     pending.insert(pending.end(), more->begin(), more->end());
     references.push_back({std::move(name), std::move(imported)});
   }
-  return formats::ParseSchema(formats::SchemaType::kProtobuf, text, references);
+  return formats::ParseSchema(formats::SchemaType::kProtobuf, text, references,
+                              formats::SchemaOrigin::kFile);
 }
 
 }  // namespace

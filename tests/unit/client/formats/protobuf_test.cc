@@ -149,14 +149,49 @@ TEST(ProtobufTest, SelectsMessages) {
       {{"a.proto", "message X {}"}});
   EXPECT_EQ(schema->name(), "p.A");
   EXPECT_THAT(schema->message_indexes(), ElementsAre(0));
-  EXPECT_EQ(Must(schema->MessageAt(std::vector{1, 1}))->name(), "p.B.C");
-  EXPECT_THAT(Must(schema->MessageNamed("B.C"))->message_indexes(), ElementsAre(1, 1));
+  EXPECT_EQ(Must(schema->MessageAt(std::vector{1, 0}))->name(), "p.B.C");
+  EXPECT_THAT(Must(schema->MessageNamed("B.C"))->message_indexes(), ElementsAre(1, 0));
   EXPECT_EQ(Must(Must(schema->MessageNamed("p.B"))->MessageAt({}))->name(), "p.A");
   EXPECT_THAT(Must(schema->MessageNamed("X"))->message_indexes(), ElementsAre());
-  for (const auto& indexes : {std::vector{2}, {-1}, {0, 0}, {1, 0}}) {
+  for (const auto& indexes : {std::vector{2}, {-1}, {0, 0}, {1, 2}}) {
     EXPECT_THAT(Problem(schema->MessageAt(indexes)), HasSubstr("no message at"));
   }
   EXPECT_EQ(Problem(schema->MessageNamed("D")), R"(the schema has no message "D")");
+}
+
+constexpr char kMessagesAfterAMap[] =
+    "syntax = 'proto3'; message A { map<int32, bool> m = 1; message B {} message C {} }";
+
+void ExpectNestedIndex(const SchemaPtr& schema, const std::string& name, int32_t index) {
+  EXPECT_EQ(Must(schema->MessageAt(std::vector{0, index}))->name(), name);
+  EXPECT_THAT(Must(schema->MessageNamed(name))->message_indexes(), ElementsAre(0, index));
+}
+
+// Java's serializer counts the messages that the registered text declares. This text results from
+// normalize.schemas, or is registered by hand for use.latest.version.
+TEST(ProtobufTest, MessageIndexesDoNotCountAMapFieldInARegisteredText) {
+  const SchemaPtr schema = Must(ParseSchema(SchemaType::kProtobuf, kMessagesAfterAMap));
+  ExpectNestedIndex(schema, "A.B", 0);
+  ExpectNestedIndex(schema, "A.C", 1);
+  EXPECT_EQ(Must(schema->MessageAt(std::vector{0, 2}))->name(), "A.C");  // As in a descriptor.
+}
+
+// By default, Java's serializer registers a text that it makes from the descriptor.
+TEST(ProtobufTest, MessageIndexesCountADeclaredEntryType) {
+  const SchemaPtr schema = Proto3(R"(message A { repeated .A.MEntry m = 1;
+      message MEntry { option map_entry = true; int32 key = 1; bool value = 2; }
+      message B {} message C {} })");
+  ExpectNestedIndex(schema, "A.B", 1);
+  ExpectNestedIndex(schema, "A.C", 2);
+  EXPECT_THAT(Problem(schema->MessageAt(std::vector{0, 0})), HasSubstr("no message at"));
+  ExpectBothWays(schema, "0a04 0805 1001", R"({"m":{"5":true}})");
+}
+
+TEST(ProtobufTest, MessageIndexesCountAMapFieldInAFile) {
+  const SchemaPtr schema =
+      Must(ParseSchema(SchemaType::kProtobuf, kMessagesAfterAMap, {}, SchemaOrigin::kFile));
+  ExpectNestedIndex(schema, "A.B", 1);
+  ExpectNestedIndex(schema, "A.C", 2);
 }
 
 TEST(ProtobufTest, ResolvesImports) {
