@@ -28,6 +28,7 @@ constexpr size_t kPendingMax = 24;
 constexpr size_t kPendingOfCallerMax = 16;
 // Requests that wait for a slow schema registry leave room for the others.
 constexpr size_t kPendingWithRegistryMax = 8;
+constexpr size_t kPendingWithRegistryOfCallerMax = 6;  // As many as a browser sends at a time.
 // Added to the nice value of the console's threads, so that clients' requests run first.
 constexpr int kWorkerNiceness = 5;
 constexpr int kScannerNiceness = 10;
@@ -87,6 +88,8 @@ Console::Console(const Broker& broker, RelayTo relay, std::string version,
       version_(std::move(version)),
       policy_(broker.config().console.urls),
       registry_(std::move(registry)),
+      pending_(kPendingMax, kPendingOfCallerMax),
+      pending_with_registry_(kPendingWithRegistryMax, kPendingWithRegistryOfCallerMax),
       registry_workers_("garam-webs", kWorkerThreads),
       registry_scanner_("garam-scans", 1),
       workers_("garam-web", kWorkerThreads),
@@ -160,7 +163,7 @@ void Console::Dispatch(HttpMessage message, HttpAdmission admission, HttpDone do
       FindRoute(routes_, broker_.config().console.mode, message.method, message.path);
   if (!match.ok()) return std::move(done)(ResponseOf(match.status()));
   std::string caller = absl::StrCat(admission.address, " ", admission.user);
-  if (!Enter(caller)) {
+  if (!pending_.Take(caller)) {
     return std::move(done)(
         ErrorResponse(503, "BUSY", "too many console requests are pending: repeat the request"));
   }
@@ -178,14 +181,14 @@ void Console::Submit(Pending request, bool may_wait_for_registry) {
     RegistryAccess registry(registry_.get(), may_wait_for_registry);
     HttpResponse response = ResponseOf(Run(request, registry));
     if (registry.is_wanted()) {
-      if (++pending_with_registry_ <= kPendingWithRegistryMax) {
+      if (pending_with_registry_.Take(request.caller)) {
         return Submit(std::move(request), /*may_wait_for_registry=*/true);
       }
       response = ErrorResponse(
           503, "BUSY", "too many console requests need the schema registry: repeat the request");
     }
-    if (registry.is_wanted() || may_wait_for_registry) --pending_with_registry_;
-    Leave(request.caller);
+    if (may_wait_for_registry) pending_with_registry_.Release(request.caller);
+    pending_.Release(request.caller);
     std::move(request.done)(std::move(response));
   });
 }
@@ -210,18 +213,6 @@ Result Console::Run(const Pending& request, RegistryAccess& registry) {
                          .retry_backoff_max = client::milliseconds(200)},
                         network, [](std::string_view /*warning*/) {});
   return match.route->handler({client, network, Input(input), registry});
-}
-
-bool Console::Enter(const std::string& caller) {
-  const MutexLock lock(mutex_);
-  if (pending_.size() >= kPendingMax || pending_.count(caller) >= kPendingOfCallerMax) return false;
-  pending_.insert(caller);
-  return true;
-}
-
-void Console::Leave(const std::string& caller) {
-  const MutexLock lock(mutex_);
-  pending_.erase(pending_.find(caller));
 }
 
 void Console::Stop() {

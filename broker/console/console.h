@@ -7,15 +7,14 @@
 
 #include <atomic>
 #include <memory>
-#include <set>
 #include <string>
 #include <vector>
 
 #include "broker/broker.h"
+#include "broker/console/caller_slots.h"
 #include "broker/console/relay_network.h"
 #include "broker/console/site_policy.h"
 #include "broker/http/http_application.h"
-#include "common/mutex.h"
 #include "common/thread_pool.h"
 #include "console/api/router.h"
 
@@ -52,8 +51,6 @@ class Console final : public HttpApplication {
   void Dispatch(HttpMessage message, HttpAdmission admission, HttpDone done);
   void Submit(Pending request, bool may_wait_for_registry);
   Result Run(const Pending& request, RegistryAccess& registry);
-  bool Enter(const std::string& caller);
-  void Leave(const std::string& caller);
 
   const Broker& broker_;
   const RelayTo relay_;
@@ -62,10 +59,8 @@ class Console final : public HttpApplication {
   const std::shared_ptr<schemas::Registry> registry_;
   const std::vector<Route> routes_ = AllRoutes();
   std::atomic<bool> stopping_ = false;
-  std::atomic<size_t> pending_with_registry_ = 0;
-  Mutex mutex_;
-  // The caller of each queued or running request.
-  std::multiset<std::string> pending_ ABSL_GUARDED_BY(mutex_);
+  CallerSlots pending_;  // For the queued and the running requests.
+  CallerSlots pending_with_registry_;
   // For the requests that need the schema registry, so that no other request waits for it.
   ThreadPool registry_workers_;
   ThreadPool registry_scanner_;
