@@ -1,6 +1,6 @@
 # The handlers of the HTTP API.
 garam_library(garam_console_api
-  SOURCES api/json_values.cc api/record_decoder.cc api/record_json.cc api/record_scan.cc
+  SOURCES api/json_values.cc api/record_renderer.cc api/record_json.cc api/record_scan.cc
   COLD api/
   DEPS garam_admin garam_browse garam_dead_letters garam_schemas)
 

@@ -134,11 +134,15 @@ bool IsBareAvro(const formats::Schema& schema, const Payload& payload, const Fra
 
 class RecordCodec::Impl {
  public:
-  explicit Impl(CodecOptions options)
-      : options_(std::move(options)), allowance_{.is_unlimited = options_.is_patient} {}
+  explicit Impl(CodecOptions options) : options_(std::move(options)) {
+    allowances_.fill({.is_unlimited = options_.is_patient});
+  }
 
-  absl::StatusOr<Found> Find(const Query& query) {
-    if (options_.registry != nullptr) return options_.registry->Find(query, allowance_);
+  Duration waited() const { return allowances_[0].waited + allowances_[1].waited; }
+
+  absl::StatusOr<Found> Find(const Query& query, Part part = Part::kValue) {
+    Allowance& allowance = allowances_[static_cast<size_t>(part)];
+    if (options_.registry != nullptr) return options_.registry->Find(query, allowance);
     return absl::FailedPreconditionError(fmt::format(
         "a schema registry is needed for {}, but none is configured", query.description));
   }
@@ -193,7 +197,7 @@ class RecordCodec::Impl {
     Recent& recent = recent_[static_cast<size_t>(part)];
     if (recent.reuses_left == 0 || recent.id != frame.id || recent.guid != frame.guid) {
       ASSIGN_OR_RETURN(Found found,
-                       Find(frame.id ? Query::OfId(*frame.id) : Query::OfGuid(frame.guid)));
+                       Find(frame.id ? Query::OfId(*frame.id) : Query::OfGuid(frame.guid), part));
       recent = {frame.id, frame.guid, std::move(found.schema), kReusesMax};
     }
     --recent.reuses_left;
@@ -201,7 +205,7 @@ class RecordCodec::Impl {
   }
 
   const CodecOptions options_;
-  Allowance allowance_;
+  std::array<Allowance, 2> allowances_;  // By Part.
   std::array<Recent, 2> recent_;         // By Part.
   std::map<std::string, Found> chosen_;  // By path.
 };
@@ -253,16 +257,28 @@ Decoded RecordCodec::Decode(const Payload& payload, Format format) {
 }
 
 DecodedRecord RecordCodec::DecodeRecord(std::string_view topic, const browse::Contents& contents,
-                                        Format key_format, Format value_format) {
-  DecodedRecord record;
-  // The value is first, because numeric keys that look like IDs could use up the look-ups.
-  if (contents.value) record.value = Decode(PayloadOf(topic, contents, Part::kValue), value_format);
-  if (contents.key) record.key = Decode(PayloadOf(topic, contents, Part::kKey), key_format);
-  if (record.key.state == State::kFailed || record.value.state == State::kFailed) {
-    ++undecoded_records_;
-  }
-  return record;
+                                        RecordFormats formats) {
+  const auto decode = [&](Part part, Format format) {
+    return Decode(PayloadOf(topic, contents, part), format);
+  };
+  return {.key = contents.key ? decode(Part::kKey, formats.key) : Decoded{},
+          .value = contents.value ? decode(Part::kValue, formats.value) : Decoded{}};
 }
+
+DecodedRecord RecordCodec::DecodeRecord(const client::Record& record, RecordFormats formats) {
+  std::vector<browse::Header> headers;
+  for (const auto& [name, value] : record.headers) {
+    if (name != SchemaHeaderOf(Part::kKey) && name != SchemaHeaderOf(Part::kValue)) continue;
+    headers.push_back({std::string(name), std::optional<std::string>(value)});
+  }
+  const auto decode = [&](Part part, std::string_view bytes, Format format) {
+    return Decode({record.topic, part, bytes, headers, record.key.value_or("")}, format);
+  };
+  return {.key = record.key ? decode(Part::kKey, *record.key, formats.key) : Decoded{},
+          .value = record.value ? decode(Part::kValue, *record.value, formats.value) : Decoded{}};
+}
+
+std::chrono::nanoseconds RecordCodec::waited() const { return impl_->waited(); }
 
 absl::StatusOr<Encoded> RecordCodec::Encode(const SchemaChoice& choice, std::string_view json) {
   ASSIGN_OR_RETURN(Found found, impl_->Choose(choice));
@@ -287,23 +303,28 @@ absl::StatusOr<Encoded> RecordCodec::Encode(const SchemaChoice& choice, std::str
   return encoded;
 }
 
-absl::StatusOr<std::string> RecordCodec::Correct(const Payload& original, std::string_view json,
-                                                 Format format) {
+absl::StatusOr<Encoded> RecordCodec::Correct(const Payload& original, std::string_view json,
+                                             Format format) {
   if (const auto primitive = PrimitiveOf(format)) {
     ASSIGN_OR_RETURN(std::string bytes, EncodePrimitive(format, json));
     const bool is_same =
         PrimitiveJson(*primitive, bytes) == PrimitiveJson(*primitive, original.bytes);
-    return is_same ? std::string(original.bytes) : std::move(bytes);
+    return Encoded{.bytes = is_same ? std::string(original.bytes) : std::move(bytes)};
   }
   std::optional<Body> body;
+  Decoded description;
   if (format == Format::kAuto && !IsInternal(original)) {
-    Decoded description;
     ASSIGN_OR_RETURN(body, impl_->Open(original, description));
   }
   if (!body) return absl::FailedPreconditionError("the record has no schema to encode it with");
   ASSIGN_OR_RETURN(const std::string corrected, body->Correct(json));
-  return std::string(original.bytes.substr(0, original.bytes.size() - body->bytes.size())) +
-         corrected;
+  const std::string_view frame =
+      original.bytes.substr(0, original.bytes.size() - body->bytes.size());
+  return Encoded{.bytes = std::string(frame) + corrected,
+                 .format = description.format,
+                 .schema_id = description.schema_id,
+                 .schema_name = std::move(description.schema_name),
+                 .is_validated = body->schema->validates()};
 }
 
 absl::StatusOr<std::vector<std::string>> RecordCodec::Subjects() {

@@ -10,6 +10,7 @@
 //            kUnavailable if the registry does not respond in time or rejects the login.
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -20,7 +21,9 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "client/browse/filter.h"
 #include "client/browse/record.h"
+#include "client/core/record.h"
 
 namespace garam::schemas {
 
@@ -49,6 +52,11 @@ inline constexpr std::string_view kFormatNames[] = {"auto", "bytes", "short",  "
 // The error lists the names.
 absl::StatusOr<Format> FormatNamed(std::string_view name);
 
+struct RecordFormats {
+  Format key = Format::kAuto;
+  Format value = Format::kAuto;
+};
+
 // A key or a value, with the parts of its record that say how to read it.
 struct Payload {
   std::string_view topic{};
@@ -67,6 +75,9 @@ struct Decoded {
     kDecoded,  // `json` has the contents.
     kFailed,   // Show the bytes with `reason`. Without a registry, only the schema's ID is known.
   };
+
+  bool has_schema_id() const { return schema_id.has_value() || !schema_guid.empty(); }
+
   State state = State::kPlain;
   std::string json{};
   // "avro", "protobuf", "json" (JSON Schema), "internal", or the name of a primitive Format.
@@ -100,15 +111,25 @@ struct Encoded {
 struct CodecOptions {
   Registry* registry = nullptr;
   // For commands: waits for each look-up until it ends, and does not limit their number. Otherwise
-  // the codec starts at most 32 look-ups, and waits at most 2 seconds for all of them together.
+  // the codec starts at most 32 look-ups for keys, and waits at most 2 seconds for them together.
+  // Values have the same allowance, because numeric keys often look like schema IDs.
   bool is_patient = false;
   // Schemas from files, which Format::kAuto uses instead of the registry.
   std::shared_ptr<const LocalSchema> key_schema{};
   std::shared_ptr<const LocalSchema> value_schema{};
 };
 
-// The keys and values of one record.
+// The key and the value of one record.
 struct DecodedRecord {
+  bool has_failed() const {
+    return key.state == Decoded::State::kFailed || value.state == Decoded::State::kFailed;
+  }
+  // For a filter. The result refers to this object.
+  browse::DecodedTexts texts() const {
+    return {.key = key.state == Decoded::State::kDecoded ? &key.json : nullptr,
+            .value = value.state == Decoded::State::kDecoded ? &value.json : nullptr};
+  }
+
   Decoded key{};
   Decoded value{};
 };
@@ -122,10 +143,11 @@ class RecordCodec {
 
   // Decodes the key and the value. A null one is kPlain.
   DecodedRecord DecodeRecord(std::string_view topic, const browse::Contents& contents,
-                             Format key_format = Format::kAuto,
-                             Format value_format = Format::kAuto);
-  // The number of calls of DecodeRecord in which the key or the value was kFailed.
-  int64_t undecoded_records() const { return undecoded_records_; }
+                             RecordFormats formats = {});
+  DecodedRecord DecodeRecord(const client::Record& record, RecordFormats formats = {});
+
+  // The time that the codec has spent waiting for the registry.
+  std::chrono::nanoseconds waited() const;
 
   // Never registers a schema. A codec looks up the latest version of a subject only once.
   absl::StatusOr<Encoded> Encode(const SchemaChoice& choice, std::string_view json);
@@ -133,8 +155,8 @@ class RecordCodec {
   // Returns the bytes that replace `original`, given an edited copy of its Decoded::json. They have
   // the same schema and framing, so the record must keep its headers. If the JSON has the same
   // contents as before, the bytes are the same too.
-  absl::StatusOr<std::string> Correct(const Payload& original, std::string_view json,
-                                      Format format = Format::kAuto);
+  absl::StatusOr<Encoded> Correct(const Payload& original, std::string_view json,
+                                  Format format = Format::kAuto);
 
   // The registry's subjects, sorted.
   absl::StatusOr<std::vector<std::string>> Subjects();
@@ -142,7 +164,6 @@ class RecordCodec {
  private:
   class Impl;
   std::unique_ptr<Impl> impl_;
-  int64_t undecoded_records_ = 0;
 };
 
 // Encodes a JSON number, or a UUID with or without quotes. `format` is not kAuto or kBytes.

@@ -47,14 +47,15 @@ absl::StatusOr<Found> Registry::Find(const Query& query, Allowance& allowance) {
   if (cached != nullptr && cached->result.ok()) return cached->result;
   RETURN_IF_ERROR(started.status());
   const Pending& pending = **started;
-  const Duration wait =
-      allowance.is_unlimited ? kForever : std::min(allowance.wait, WaitFor(pending));
+  const Duration wait = allowance.is_unlimited
+                            ? kForever
+                            : std::min(allowance.wait - allowance.waited, WaitFor(pending));
   if (wait > Duration::zero()) {
     const MonoTime before = clock_.Mono();
     ++waiters_;
     finished_.wait_for(lock.native(), wait, [&pending] { return pending.result.has_value(); });
     --waiters_;
-    allowance.wait -= clock_.Mono() - before;
+    allowance.waited += clock_.Mono() - before;
   }
   if (pending.result) return *pending.result;
   return absl::UnavailableError("the schema registry has not yet responded to the request for " +

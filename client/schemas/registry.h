@@ -26,11 +26,12 @@
 
 namespace garam::schemas {
 
-// The look-ups and the waiting time that one scan may still use.
+// The look-ups and the waiting time that one scan may use.
 struct Allowance {
   bool is_unlimited = false;
   int lookups = 32;
   Duration wait = std::chrono::seconds(2);
+  Duration waited{};  // The part of `wait` that has been used.
 };
 
 class Registry {

@@ -12,9 +12,9 @@
 #include "common/text/utf8_prefix.h"
 #include "console/api/errors.h"
 #include "console/api/json_values.h"
-#include "console/api/record_decoder.h"
 #include "console/api/record_encoding.h"
 #include "console/api/record_json.h"
+#include "console/api/record_renderer.h"
 
 namespace garam::console {
 namespace {
@@ -74,9 +74,10 @@ json::object LetterSummaryJson(const dl::Letter& letter) {
 // Letters as JSON. Their last sends are added together, because that needs further requests.
 class LetterRows {
  public:
-  void Add(const dl::Letter& letter, RecordDecoder& decoder) {
+  void Add(const dl::Letter& letter, RecordRenderer& renderer) {
     rows_.push_back({letter.id(), letter.stamp, letter.failure.group, LetterSummaryJson(letter)});
-    decoder.AddTo(rows_.back().summary, letter.record.contents, kListedLetterBytesMax);
+    AddDecodedJson(renderer.Decode(letter.record.contents), kListedLetterBytesMax,
+                   rows_.back().summary);
   }
   size_t size() const { return rows_.size(); }
 
@@ -186,13 +187,13 @@ Result ListDeadLetters(const Call& call) {
   }
   dl::HistoryLog log(call.client, topic);
   const absl::Status history_status = log.ReadIfAvailable();
-  RecordDecoder decoder(call, topic.name);
+  RecordRenderer renderer(call, topic.name);
   LetterRows rows;
   RETURN_IF_ERROR(dl::ReadStep(call.client, topic, extent.ranges, [&](const dl::Letter& letter) {
     const bool has_cause = cause.empty() || letter.cause.id == cause;
     if (has_cause && !(wants_unsent && log.history().IsSent(letter.id(), letter.stamp)))
-      rows.Add(letter, decoder);
-    return rows.size() < kLettersPerPage && !decoder.is_abandoned();
+      rows.Add(letter, renderer);
+    return rows.size() < kLettersPerPage && !renderer.is_abandoned();
   }));
   return json::object{{"letters", rows.Finish(call.client, log.history())},
                       {"cursor", LetterCursorJson(extent.ranges)},
@@ -209,9 +210,9 @@ json::object LetterFailureJson(const dl::Failure& failure) {
 
 // The schema DeadLetterRecord.
 json::object LetterRecordJson(const absl::StatusOr<browse::Record>& record,
-                              RecordDecoder& decoder) {
+                              RecordRenderer& renderer) {
   if (!record.ok()) return {{"error", ErrorJson(record.status())}};
-  return {{"record", decoder.Json(*record, kShownBytesMax)}};
+  return {{"record", renderer.Json(*record, kShownBytesMax)}};
 }
 
 absl::StatusOr<browse::Record> OutgoingRecord(dl::Originals& originals, const dl::Letter& letter) {
@@ -232,19 +233,19 @@ Result ShowDeadLetter(const Call& call) {
   ASSIGN_OR_RETURN(const dl::Letter letter, LetterInPath(call, topic));
   dl::HistoryLog log(call.client, topic);
   const absl::Status history_status = log.ReadIfAvailable();
-  RecordDecoder decoder(call, topic.name);
+  RecordRenderer renderer(call, topic.name);
   LetterRows rows;
-  rows.Add(letter, decoder);
+  rows.Add(letter, renderer);
   dl::Consent consent;
   ASSIGN_OR_RETURN(consent.trusted, call.input.List<std::string>("trust"));
   dl::Originals originals(call.client, topic, std::move(consent));
   const absl::StatusOr<browse::Record> original = originals.Read(letter);
   return json::object{{"letter", rows.Finish(call.client, log.history()).front()},
-                      {"record", decoder.Json(letter.record, kShownBytesMax)},
+                      {"record", renderer.Json(letter.record, kShownBytesMax)},
                       {"failure", LetterFailureJson(letter.failure)},
-                      {"original", LetterRecordJson(original, decoder)},
+                      {"original", LetterRecordJson(original, renderer)},
                       {"needs_trust", dl::NeedsTrust(original.status())},
-                      {"outgoing", LetterRecordJson(OutgoingRecord(originals, letter), decoder)},
+                      {"outgoing", LetterRecordJson(OutgoingRecord(originals, letter), renderer)},
                       {"history_error", ErrorOrNull(history_status)}};
 }
 

@@ -7,6 +7,7 @@
 #include <deque>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "console/api/json_values.h"
@@ -40,7 +41,8 @@ boost::json::object QuotaJson(const DescribedQuota& quota) {
 }
 
 Result ListQuotas(const Call& call) {
-  ASSIGN_OR_RETURN(const auto search, call.input.Or<std::string>("search", ""));
+  ASSIGN_OR_RETURN(auto search, call.input.Or<std::string>("search", ""));
+  absl::AsciiStrToLower(&search);
   ASSIGN_OR_RETURN(const auto response,
                    call.client.Send<kafka::DescribeClientQuotasResponse>(
                        client::Target::Any(), kafka::DescribeClientQuotasRequest()));
@@ -50,7 +52,7 @@ Result ListQuotas(const Call& call) {
   size_t count = 0;
   for (const DescribedQuota& quota : *response.entries) {
     const bool matches = std::ranges::any_of(quota.entity, [&](const auto& entity) {
-      return absl::StrContains(entity.entity_name.value_or(""), search);
+      return absl::StrContains(absl::AsciiStrToLower(entity.entity_name.value_or("")), search);
     });
     if (matches && ++count <= kListedQuotasMax) quotas.push_back(QuotaJson(quota));
   }

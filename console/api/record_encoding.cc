@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "client/admin/topic_offsets.h"
-#include "console/api/record_decoder.h"
 #include "console/api/record_json.h"
+#include "console/api/record_renderer.h"
 
 namespace garam::console {
 namespace {
@@ -84,11 +84,11 @@ Result CorrectedPart(const Call& call, const std::string& topic, const browse::C
   }
   const schemas::Payload payload =
       schemas::PayloadOf(topic, original, is_key ? schemas::Part::kKey : schemas::Part::kValue);
-  if (format == schemas::Format::kAuto) call.registry.Want();
-  schemas::RecordCodec codec({.registry = call.registry.IfAllowed()});
-  ASSIGN_OR_RETURN(const std::string bytes, codec.Correct(payload, text, format));
-  boost::json::object json = EncodedJson(bytes);
-  json["is_validated"] = codec.Decode(payload, format).format != "json";
+  schemas::RecordCodec codec =
+      format == schemas::Format::kAuto ? CodecWithRegistry(call) : schemas::RecordCodec({});
+  ASSIGN_OR_RETURN(const schemas::Encoded corrected, codec.Correct(payload, text, format));
+  boost::json::object json = EncodedJson(corrected.bytes);
+  json["is_validated"] = corrected.is_validated;
   return json;
 }
 

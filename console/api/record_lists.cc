@@ -31,6 +31,8 @@ constexpr client::milliseconds kRecordListTimeMax{1'500};
 constexpr int64_t kSearchBytesPerMs = 100'000;
 // A live tail with a filter begins with the matches among about this many of the newest offsets.
 constexpr int64_t kTailSearchOffsets = 5'000;
+// While a live tail waits for schemas, it reads at most about this many offsets again.
+constexpr int64_t kTailRetryOffsets = 50'000;
 
 absl::StatusOr<size_t> ListedRecordsIn(const Input& input) {
   ASSIGN_OR_RETURN(const int32_t limit, input.Or("limit", kListedRecordsDefault));
@@ -41,12 +43,12 @@ absl::StatusOr<size_t> ListedRecordsIn(const Input& input) {
 // Collects the records of one response from the scans of several partitions.
 class RecordCollector {
  public:
-  RecordCollector(const Call& call, const browse::Topic& topic, RecordFormats formats,
+  RecordCollector(const Call& call, const browse::Topic& topic, schemas::RecordFormats formats,
                   const RecordRanges& ranges, PartitionFailures& failures)
       : network_(call.network),
-        decoder_(call, topic.name, formats),
-        start_(decoder_.WorkingTime()),
-        context_{call.client, decoder_, topic, ranges.is_backward, start_ + kRecordListTimeMax},
+        renderer_(call, topic.name, formats),
+        start_(renderer_.WorkingTime()),
+        context_{call.client, renderer_, topic, ranges.is_backward, start_ + kRecordListTimeMax},
         failures_(failures) {
     for (const browse::Range& range : ranges.ranges) {
       if (range.from < range.to) scans_.emplace_back(range);
@@ -105,6 +107,8 @@ class RecordCollector {
     return rest;
   }
 
+  bool awaits_schemas() const { return renderer_.awaits_schemas(); }
+
   // The members of the schema RecordList.
   boost::json::object TakeJson() {
     const RecordRanges rest = Rest();
@@ -124,7 +128,7 @@ class RecordCollector {
  private:
   bool IsOver(client::milliseconds time) const {
     return has_progress_ &&
-           (decoder_.WorkingTime() - start_ >= time || context_.bytes_read >= kRecordListBytesMax);
+           (renderer_.WorkingTime() - start_ >= time || context_.bytes_read >= kRecordListBytesMax);
   }
 
   // Whether the partition may have a record that belongs before those of the others.
@@ -138,7 +142,8 @@ class RecordCollector {
 
   absl::Status ReadWindow(PartitionScan& scan, size_t count) {
     const absl::StatusOr<bool> has_advanced = scan.ReadWindow(context_, count);
-    if (decoder_.is_abandoned()) return absl::AbortedError("the request needs the schema registry");
+    if (renderer_.is_abandoned())
+      return absl::AbortedError("the request needs the schema registry");
     if (context_.filter != nullptr) PaceSearch();
     const absl::Status& status = has_advanced.status();
     if (status.ok()) {
@@ -148,7 +153,7 @@ class RecordCollector {
     // The other partitions get the full time, although this one may have waited for its leader.
     // That happens once for each leader.
     if (client::CodeOf(status) == kafka::ErrorCode::kRequestTimedOut) {
-      start_ = decoder_.WorkingTime();
+      start_ = renderer_.WorkingTime();
       context_.deadline = start_ + kRecordListTimeMax;
     } else {
       has_progress_ = true;
@@ -176,13 +181,13 @@ class RecordCollector {
 
   void PaceSearch() {
     const client::milliseconds due(context_.bytes_read / kSearchBytesPerMs);
-    const auto ahead = std::min(due, kSearchStepTime) - (decoder_.WorkingTime() - start_);
+    const auto ahead = std::min(due, kSearchStepTime) - (renderer_.WorkingTime() - start_);
     const auto pause = std::chrono::duration_cast<client::milliseconds>(ahead);
     if (pause.count() > 0) network_.Pause(pause);
   }
 
   client::Network& network_;
-  RecordDecoder decoder_;
+  RecordRenderer renderer_;
   client::Time start_;
   ScanContext context_;
   PartitionFailures& failures_;
@@ -238,6 +243,13 @@ absl::StatusOr<std::map<int32_t, int64_t>> TailPositionsIn(const Call& call,
   return positions;
 }
 
+boost::json::value TailCursorJson(const browse::Topic& topic,
+                                  const std::map<int32_t, int64_t>& positions) {
+  RecordRanges cursor{.is_backward = true};
+  for (const auto& [partition, end] : positions) cursor.ranges.push_back({partition, end, end});
+  return RecordCursorJson(topic, cursor);
+}
+
 // A null filter selects every record.
 Result TailOf(const Call& call, browse::Filter* filter, const browse::Parts& parts) {
   ASSIGN_OR_RETURN(const size_t limit, ListedRecordsIn(call.input));
@@ -254,21 +266,32 @@ Result TailOf(const Call& call, browse::Filter* filter, const browse::Parts& par
       range.from = std::max(range.from, range.to - kTailSearchOffsets / std::ssize(added.ranges));
     }
   }
-  ASSIGN_OR_RETURN(const RecordFormats formats, FormatsIn(call.input));
+  ASSIGN_OR_RETURN(const schemas::RecordFormats formats, FormatsIn(call.input));
   RecordCollector collector(call, topic, formats, added, failures);
   collector.SetFilter(filter, parts);
   RETURN_IF_ERROR(collector.Merge(limit));
 
-  // A partition is read again if it failed before any of its records was taken.
-  std::vector<browse::Range> skipped = collector.Rest().ranges;
-  for (const browse::Range& range : added.ranges) {
-    const bool is_retried = failures.Has(range.partition) && std::erase(skipped, range) > 0;
-    positions[range.partition] = is_retried ? range.from : range.to;
+  std::map<int32_t, int64_t> read_from;
+  for (const browse::Range& rest : collector.Rest().ranges) read_from[rest.partition] = rest.to;
+  std::map<int32_t, int64_t> retry_positions = positions;
+  std::vector<browse::Range> skipped;
+  for (const auto& [partition, from, to] : added.ranges) {
+    int64_t start = read_from.try_emplace(partition, from).first->second;
+    // A partition is read again if it failed before any of its records was taken.
+    if (failures.Has(partition) && start == to) {
+      positions[partition] = retry_positions[partition] = from;
+      continue;
+    }
+    if (collector.awaits_schemas()) {
+      start = std::max(start, to - kTailRetryOffsets / std::ssize(added.ranges));
+    }
+    skipped.push_back({partition, from, start});
+    positions[partition] = to;
+    retry_positions[partition] = start;
   }
-  RecordRanges next{.is_backward = true};
-  for (const auto& [partition, end] : positions) next.ranges.push_back({partition, end, end});
   boost::json::object json = collector.TakeJson();
-  json["cursor"] = RecordCursorJson(topic, next);
+  json["cursor"] = TailCursorJson(topic, positions);
+  if (collector.awaits_schemas()) json["retry_cursor"] = TailCursorJson(topic, retry_positions);
   json["offsets_left"] = Exact(OffsetsIn(skipped));
   return json;
 }
@@ -280,7 +303,7 @@ Result ReadRecordPage(const Call& call) {
   ASSIGN_OR_RETURN(const browse::Topic topic, TopicToRead(call));
   PartitionFailures failures(topic);
   ASSIGN_OR_RETURN(const RecordRanges ranges, RangesToRead(call, topic, failures));
-  ASSIGN_OR_RETURN(const RecordFormats formats, FormatsIn(call.input));
+  ASSIGN_OR_RETURN(const schemas::RecordFormats formats, FormatsIn(call.input));
   RecordCollector collector(call, topic, formats, ranges, failures);
   RETURN_IF_ERROR(collector.Merge(limit));
   return collector.TakeJson();
@@ -301,7 +324,7 @@ Result SearchRecords(const Call& call) {
   ASSIGN_OR_RETURN(const browse::Topic topic, TopicToRead(call));
   PartitionFailures failures(topic);
   ASSIGN_OR_RETURN(const RecordRanges ranges, RangesToRead(call, topic, failures));
-  ASSIGN_OR_RETURN(const RecordFormats formats, FormatsIn(call.input));
+  ASSIGN_OR_RETURN(const schemas::RecordFormats formats, FormatsIn(call.input));
   RecordCollector collector(call, topic, formats, ranges, failures);
   collector.SetFilter(filter.get(), parts);
   RETURN_IF_ERROR(collector.Search(limit));

@@ -1,11 +1,12 @@
 #include "console/api/record_scan.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <optional>
 #include <utility>
 #include <vector>
 
+#include "client/dead_letters/identity.h"
+#include "client/requests/fetch.h"
 #include "console/api/record_json.h"
 
 namespace garam::console {
@@ -30,28 +31,36 @@ struct ScanDoubts {
   }
 };
 
-bool IsSelectedByScan(const ScanContext& context, const browse::Record& record,
-                      ScanDoubts& doubts) {
-  if (context.filter == nullptr) return true;
-  using enum schemas::Decoded::State;
-  const auto [key, value] = context.decoder.Decode(record.contents, context.parts);
-  if (key.state == kFailed || value.state == kFailed) doubts.undecoded.push_back(record.offset);
-  const browse::Match match =
-      context.filter->MatchRecord(record, context.parts,
-                                  {.key = key.state == kDecoded ? &key.json : nullptr,
-                                   .value = value.state == kDecoded ? &value.json : nullptr});
-  if (match == browse::Match::kUnknown) doubts.unexamined.push_back(record.offset);
-  return match == browse::Match::kYes;
+bool IsLetterWithoutValue(const browse::Contents& contents) {
+  if (contents.headers.empty() || (contents.value && !contents.value->empty())) return false;
+  return dead_letters::IsSentFromOriginal({.record = {.contents = contents},
+                                           .failure = dead_letters::FailureOf(contents.headers),
+                                           .cause = {}});
+}
+
+// Nothing if the scan does not select the record.
+std::optional<boost::json::object> SelectedJson(const ScanContext& context,
+                                                const browse::Record& record, ScanDoubts& doubts) {
+  using enum browse::Match;
+  RecordRenderer& renderer = context.renderer;
+  if (context.filter == nullptr) return renderer.Json(record, kListedBytesMax);
+  schemas::DecodedRecord decoded = renderer.Decode(record.contents, context.parts);
+  const browse::Match match = context.filter->MatchRecord(record, context.parts, decoded.texts());
+  if (decoded.has_failed() || match == kBinary) doubts.undecoded.push_back(record.offset);
+  if (match != kYes) {
+    if (match == kUnknown || (context.parts.value && IsLetterWithoutValue(record.contents))) {
+      doubts.unexamined.push_back(record.offset);
+    }
+    return std::nullopt;
+  }
+  boost::json::object json = RecordJson(record, kListedBytesMax);
+  AddDecodedJson(renderer.DecodeRest(record.contents, context.parts, std::move(decoded)),
+                 kListedBytesMax, json);
+  return json;
 }
 
 bool WindowContinues(const ScanContext& context) {
-  return !context.decoder.is_abandoned() && context.decoder.WorkingTime() < context.deadline;
-}
-
-// A new leader does not serve all committed records at once.
-absl::Status NoRecordsYetAt(int64_t offset) {
-  return client::KafkaError(kafka::ErrorCode::kOffsetNotAvailable,
-                            fmt::format("The leader returns no records at offset {}.", offset));
+  return !context.renderer.is_abandoned() && context.renderer.WorkingTime() < context.deadline;
 }
 
 }  // namespace
@@ -67,16 +76,15 @@ absl::Status PartitionScan::ReadForward(ScanContext& context, size_t count) {
   std::deque<Found> found;
   ScanDoubts doubts;
   const auto visit = [&](const browse::Record& record) {
-    if (IsSelectedByScan(context, record, doubts)) {
-      found.push_back(
-          {record.offset, record.timestamp_ms, context.decoder.Json(record, kListedBytesMax)});
+    if (auto json = SelectedJson(context, record, doubts)) {
+      found.push_back({record.offset, record.timestamp_ms, *std::move(json)});
     }
     return found.size() < count && WindowContinues(context);
   };
   const int64_t bytes_max = std::min(span_ * kScanGuessedRecordBytes, kScanWindowBytes);
   ASSIGN_OR_RETURN(const browse::Progress progress,
                    browse::ReadRange(context.client, context.topic, unread_, bytes_max, visit));
-  if (progress.next == unread_.from) return NoRecordsYetAt(progress.next);
+  if (progress.next == unread_.from) return client::NoRecordsAt(progress.next);
   context.bytes_read += progress.bytes;
   doubts.AddTo(context, unread_.from);
   found_ = std::move(found);
@@ -94,9 +102,8 @@ absl::StatusOr<bool> PartitionScan::TryBackward(ScanContext& context, size_t cou
   int64_t record_bytes = 1;
   const auto visit = [&](const browse::Record& record) {
     record_bytes += record.size_bytes;
-    if (IsSelectedByScan(context, record, doubts)) {
-      found.push_front(
-          {record.offset, record.timestamp_ms, context.decoder.Json(record, kListedBytesMax)});
+    if (auto json = SelectedJson(context, record, doubts)) {
+      found.push_front({record.offset, record.timestamp_ms, *std::move(json)});
     }
     if (found.size() > count) {
       resume_at = found.back().offset + 1;
@@ -108,7 +115,7 @@ absl::StatusOr<bool> PartitionScan::TryBackward(ScanContext& context, size_t cou
       const browse::Progress progress,
       browse::ReadRange(context.client, context.topic, window, kScanWindowBytesMax, visit));
   context.bytes_read += progress.bytes;
-  if (progress.is_at_end) return NoRecordsYetAt(progress.next);
+  if (progress.is_at_end) return client::NoRecordsAt(progress.next);
   if (progress.next < window.to) {
     span_ = std::max<int64_t>(std::min(progress.next - window.from, span / 2), 1);
     return false;

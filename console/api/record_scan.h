@@ -15,14 +15,14 @@
 #include "absl/status/statusor.h"
 #include "client/browse/filter.h"
 #include "client/browse/reader.h"
-#include "console/api/record_decoder.h"
+#include "console/api/record_renderer.h"
 
 namespace garam::console {
 
 // What the scans of one request share.
 struct ScanContext {
   client::Client& client;
-  RecordDecoder& decoder;
+  RecordRenderer& renderer;
   const browse::Topic& topic;
   bool is_backward = false;
   client::Time deadline;             // A window ends early after this working time.
@@ -30,7 +30,7 @@ struct ScanContext {
   browse::Parts parts{};
 
   int64_t bytes_read = 0;
-  int64_t unexamined_records = 0;  // Those for which the filter returned Match::kUnknown.
+  int64_t unexamined_records = 0;  // Match::kUnknown, and dead letters without their value.
   int64_t undecoded_records = 0;   // Those in which the filter saw bytes that could not be decoded.
 };
 

@@ -5,11 +5,11 @@
 #include "client/browse/writer.h"
 #include "client/core/hint.h"
 #include "common/clock.h"
-#include "console/api/record_decoder.h"
 #include "console/api/record_encoding.h"
 #include "console/api/record_json.h"
 #include "console/api/record_lists.h"
 #include "console/api/record_ranges.h"
+#include "console/api/record_renderer.h"
 #include "console/api/route.h"
 
 namespace garam::console {
@@ -30,8 +30,8 @@ absl::StatusOr<browse::Record> RecordInPath(const Call& call) {
 Result GetSingleRecord(const Call& call) {
   ASSIGN_OR_RETURN(const browse::Record record, RecordInPath(call));
   ASSIGN_OR_RETURN(const std::string topic, call.input.Required<std::string>("topic"));
-  ASSIGN_OR_RETURN(const RecordFormats formats, FormatsIn(call.input));
-  return RecordDecoder(call, topic, formats).Json(record, kShownBytesMax);
+  ASSIGN_OR_RETURN(const schemas::RecordFormats formats, FormatsIn(call.input));
+  return RecordRenderer(call, topic, formats).Json(record, kShownBytesMax);
 }
 
 Result CorrectSingleRecord(const Call& call) {

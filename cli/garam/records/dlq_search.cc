@@ -42,15 +42,14 @@ bool LetterSearch::Matches(const dead_letters::Letter& letter) {
       return false;
     }
   }
-  schemas::DecodedRecord decoded = decoder_.Decode(ViewOfStored(arguments_.topic.name, record));
-  constexpr auto kDecoded = schemas::Decoded::State::kDecoded;
-  if (decoded.key.state == kDecoded) record.contents.key = std::move(decoded.key.json);
-  if (decoded.value.state == kDecoded) record.contents.value = std::move(decoded.value.json);
+  const schemas::DecodedRecord decoded =
+      decoder_.Decode(ViewOfStored(arguments_.topic.name, record));
   browse::Match match = browse::Match::kYes;
   for (const auto& [filter, parts] : filters_) {
-    match = std::min(match, filter->MatchRecord(record, parts));
+    match = std::min(match, filter->MatchRecord(record, parts, decoded.texts()));
   }
   if (match == browse::Match::kUnknown) ++unexamined_;
+  if (match == browse::Match::kBinary && !decoded.has_failed()) ++binary_;
   return match == browse::Match::kYes;
 }
 

@@ -29,6 +29,8 @@ class LetterSearch {
   bool Matches(const dead_letters::Letter& letter);
   // The letters that may match, but whose contents were unavailable or too large.
   int64_t unexamined() const { return unexamined_; }
+  // The letters in which --field met a binary value that names no schema.
+  int64_t binary() const { return binary_; }
 
  private:
   const LetterArguments& arguments_;
@@ -36,6 +38,7 @@ class LetterSearch {
   dead_letters::Originals originals_;
   std::vector<std::pair<std::unique_ptr<browse::Filter>, browse::Parts>> filters_;
   int64_t unexamined_ = 0;
+  int64_t binary_ = 0;
 };
 
 }  // namespace garam::cli

@@ -270,6 +270,13 @@ absl::StatusOr<int> ShowDeadLetters(Session& session) {
                                   Counted(search.unexamined(), "letter")));
     code = 1;
   }
+  if (search.binary() > 0) {
+    session.PrintNote(fmt::format(
+        "{} could not be searched by field: the value is binary, and has no schema ID. Give its "
+        "schema with --value-schema.",
+        Counted(search.binary(), "letter")));
+    code = 1;
+  }
   return std::max(code, decoder.Finish());
 }
 

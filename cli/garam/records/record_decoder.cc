@@ -3,18 +3,11 @@
 #include <fmt/format.h>
 
 #include <utility>
-#include <vector>
-
-#include "client/schemas/framing.h"
 
 namespace garam::cli {
 namespace {
 
 constexpr int64_t kPrintedReasonsMax = 10;
-
-bool HasSchemaId(const schemas::Decoded& decoded) {
-  return decoded.schema_id.has_value() || !decoded.schema_guid.empty();
-}
 
 }  // namespace
 
@@ -24,26 +17,16 @@ RecordDecoder::RecordDecoder(Session& session, SchemaOptions options)
       shows_ids_(session.terminal().columns > 0 && !session.wants_json()),
       codec_(options_.ForCodec()) {}
 
-schemas::Decoded RecordDecoder::DecodePart(const client::Record& record, schemas::Part part) {
-  const auto& bytes = part == schemas::Part::kKey ? record.key : record.value;
-  if (!bytes) return {};
-  std::vector<browse::Header> headers;
-  for (const client::Header& header : record.headers) {
-    if (header.key != schemas::SchemaHeaderOf(part)) continue;
-    headers = {{std::string(header.key), std::optional<std::string>(header.value)}};
-  }
-  schemas::Decoded decoded = codec_.Decode(
-      {record.topic, part, *bytes, headers, record.key.value_or("")}, options_.of(part).format);
-  if (!options_.is_given && !HasSchemaId(decoded)) return {};
-  return decoded;
-}
-
 schemas::DecodedRecord RecordDecoder::Decode(const client::Record& record) {
   if (!options_.is_given && !shows_ids_) return {};
-  schemas::DecodedRecord decoded{DecodePart(record, schemas::Part::kKey),
-                                 DecodePart(record, schemas::Part::kValue)};
-  const bool has_failed = !decoded.key.reason.empty() || !decoded.value.reason.empty();
-  if (!options_.is_given || !has_failed || ++undecoded_ > kPrintedReasonsMax) return decoded;
+  schemas::DecodedRecord decoded = codec_.DecodeRecord(
+      record, {options_.of(schemas::Part::kKey).format, options_.of(schemas::Part::kValue).format});
+  if (!options_.is_given) {
+    if (!decoded.key.has_schema_id()) decoded.key = {};
+    if (!decoded.value.has_schema_id()) decoded.value = {};
+    return decoded;
+  }
+  if (!decoded.has_failed() || ++undecoded_ > kPrintedReasonsMax) return decoded;
   for (const schemas::Part part : kRecordParts) {
     const std::string& reason = (part == schemas::Part::kKey ? decoded.key : decoded.value).reason;
     if (reason.empty()) continue;
@@ -61,7 +44,7 @@ std::string_view RecordDecoder::TextOf(const std::optional<std::string_view>& by
                                        std::string& storage) const {
   if (!bytes) return "null";
   if (decoded.state == schemas::Decoded::State::kDecoded) return decoded.json;
-  if (!shows_ids_ || !HasSchemaId(decoded)) return *bytes;
+  if (!shows_ids_ || !decoded.has_schema_id()) return *bytes;
   storage = decoded.schema_id ? fmt::format("[schema ID {}] {}", *decoded.schema_id, *bytes)
                               : fmt::format("[schema GUID {}] {}", decoded.schema_guid, *bytes);
   return storage;

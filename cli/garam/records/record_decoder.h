@@ -32,8 +32,6 @@ class RecordDecoder {
   int Finish();
 
  private:
-  schemas::Decoded DecodePart(const client::Record& record, schemas::Part part);
-
   Session& session_;
   const SchemaOptions options_;
   const bool shows_ids_;

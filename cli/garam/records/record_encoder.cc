@@ -85,8 +85,8 @@ absl::Status RecordEncoder::Replace(schemas::Part part, const std::string& text,
           fmt::format("cannot correct the {}: {}", name, std::string(corrected.status().message())),
           "Edit the JSON that `garam dlq show TOPIC LETTER` prints with the same options.");
     }
-    if (old.format == "json") NoteUnvalidated();
-    field = *std::move(corrected);
+    if (!corrected->is_validated) NoteUnvalidated();
+    field = std::move(corrected->bytes);
     return absl::OkStatus();
   }
   if (old.state == State::kFailed && options_.is_given) {

@@ -3,7 +3,7 @@ import { ApiError, postQuery } from "../lib/api.js";
 import { h, update } from "../lib/dom.js";
 import { button, emptyState } from "../lib/widgets.js";
 import { awaitsSchema, isUndecoded } from "./decoded.js";
-import { doubtNotices, failureNotices } from "./list.js";
+import { doubtNotices, failureNotices, idOf } from "./list.js";
 import { PAGE_RECORDS, isSearch, partitionOf, positionOf, readingOf, searchOf } from "./selection.js";
 import { t } from "./texts.js";
 
@@ -75,7 +75,10 @@ export function showTail({ page, table, status, showHeader }) {
   let failures = [];
   let cursor = "";
   let skipped = 0n;
-  let [unexamined, undecoded] = [0, 0];
+  // While schemas are awaited, each request reads the offsets of the last one again, and so replaces its counts.
+  let isRetry = false;
+  let settled = { unexamined: 0, undecoded: 0 };
+  let counts = settled;
   let isPaused = false;
   const isFiltered = isSearch(page);
   const toggle = () => {
@@ -88,10 +91,10 @@ export function showTail({ page, table, status, showHeader }) {
       h("span", { class: `dot ${isPaused ? "neutral" : "ok"}` }), h("strong", null, t(isPaused ? "paused" : "live")),
       h("span", { class: "muted" }, t(isFiltered ? "tailSearchHint" : "tailHint", { count: TAIL_RECORDS }), skipped > 0 && ` ${t("skipped", { count: skipped })}`),
       h("div", { class: "push" }, button(t(isPaused ? "resume" : "pause"), toggle, { icon: isPaused ? "play" : "pause", small: true }))),
-    doubtNotices(unexamined, undecoded), failureNotices(failures));
+    doubtNotices(counts.unexamined, counts.undecoded), failureNotices(failures));
   page.poll(async (signal) => {
     if (isPaused) return;
-    const input = { ...partitionOf(page), ...readingOf(page), limit: PAGE_RECORDS, ...(cursor && { cursor }) };
+    const input = { ...partitionOf(page), ...readingOf(page), limit: isRetry ? TAIL_RECORDS : PAGE_RECORDS, ...(cursor && { cursor }) };
     const request = isFiltered
       ? postQuery("/topics/{topic}/records/search-tail", { ...input, ...searchOf(page) }, signal)
       : postQuery("/topics/{topic}/records/tail", input, signal);
@@ -102,14 +105,20 @@ export function showTail({ page, table, status, showHeader }) {
     });
     if (isPaused) return;
     if (cursor) skipped += BigInt(list.offsets_left);
-    cursor = list.cursor ?? "";
+    cursor = list.retry_cursor ?? list.cursor ?? "";
+    isRetry = Boolean(list.retry_cursor);
     failures = list.failures;
-    unexamined += list.unexamined_records;
-    undecoded += isFiltered ? list.undecoded_records : list.records.filter(isUndecoded).length;
+    counts = {
+      unexamined: settled.unexamined + list.unexamined_records,
+      undecoded: settled.undecoded + (isFiltered ? list.undecoded_records : list.records.filter(isUndecoded).length),
+    };
+    if (!isRetry) settled = counts;
     showHeader(list.partitions);
     showStatus();
-    if (records.length && !list.records.length) return;
-    records = [...list.records, ...records].slice(0, TAIL_RECORDS);
+    const ids = new Set(list.records.map(idOf));
+    const earlier = records.filter((record) => !awaitsSchema(record) && !ids.has(idOf(record)));
+    if (records.length && !list.records.length && earlier.length === records.length) return;
+    records = [...list.records, ...earlier].slice(0, TAIL_RECORDS);
     table.update(records, emptyState({ icon: "records", title: t("waiting") }));
   }, TAIL_INTERVAL_MS);
 }

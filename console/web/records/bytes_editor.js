@@ -59,7 +59,7 @@ export class BytesEditor {
     const choices = [["text", t("text")], ["json", "JSON"], ["hex", "Hex"], ["null", "null"]];
     if (decoded && isDecoded) choices.unshift(["decoded", schemaLabel(decoded)]);
     if (target && session.has_schema_registry) choices.push(["subject", t("withSubject")]);
-    if (target) choices.push(...PRIMITIVE_FORMATS.map((format) => [format, formatName(format)]));
+    if (target) choices.push(...PRIMITIVE_FORMATS.filter((format) => !isDecoded || format !== decoded?.format).map((format) => [format, formatName(format)]));
     /** @type {HTMLTextAreaElement} */
     this.area = h("textarea", { rows, "aria-label": label, spellcheck: "false", autocapitalize: "off", oninput: () => this.#onType() });
     /** @type {HTMLSelectElement} */

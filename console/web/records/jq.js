@@ -4,19 +4,30 @@
 const JQ_OPERATORS = { equal: "==", not_equal: "!=", less: "<", greater: ">" };
 const PATH_STEP = /\[(\d+)\]|\["((?:[^"\\]|\\.)*)"\]|\['((?:[^'\\]|\\.)*)'\]|\[\*\]|([^.[\]]+)/g;
 const IN_ARRAYS = "recurse(arrays[])";
+const INDEX = /^\d+$/;
+
+/** @param {string} index */
+function jqElement(index) {
+  return `arrays | .[${Number(index)}:][:1][]`;
+}
 
 /**
  * Selects the values at a field path (client/browse/field_path.h).
  * @param {string} path
  */
 function jqField(path) {
-  if (!/^\$($|\.)|\[/.test(path)) return `paths as $p | select($p | map(strings) | join(".") == ${JSON.stringify(path)}) | getpath($p)`;
+  const hasWildcards = /^\$($|\.)|\[/.test(path);
+  const flattened = `paths as $p | select($p | map(strings) | join(".") == ${JSON.stringify(path)}) | getpath($p)`;
+  if (!hasWildcards && !path.split(".").some((name) => INDEX.test(name))) return flattened;
   const steps = Array.from(path.replace(/^\$(?=$|[.[])/, "").matchAll(PATH_STEP), ([, index, doubleQuoted, singleQuoted, plain]) => {
-    if (index) return `arrays | .[${Number(index)}:][:1][]`;
-    const name = (doubleQuoted ?? singleQuoted)?.replace(/\\(.)/g, "$1") ?? (plain === "*" ? undefined : plain);
-    return name === undefined ? ".[]?" : `${IN_ARRAYS} | objects | select(has(${JSON.stringify(name)}))[${JSON.stringify(name)}]`;
+    if (index) return jqElement(index);
+    const name = (doubleQuoted ?? singleQuoted)?.replace(/\\(.)/g, "$1") ?? (plain === "*" && hasWildcards ? undefined : plain);
+    if (name === undefined) return ".[]?";
+    const member = `objects | select(has(${JSON.stringify(name)}))[${JSON.stringify(name)}]`;
+    return plain && INDEX.test(plain) ? `((${jqElement(plain)}), (${member}))` : `${IN_ARRAYS} | ${member}`;
   });
-  return [...steps, IN_ARRAYS].join(" | ");
+  const stepwise = [...steps, IN_ARRAYS].join(" | ");
+  return hasWildcards ? stepwise : `((${flattened}), (${stepwise}))`;
 }
 
 /**

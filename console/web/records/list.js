@@ -22,7 +22,7 @@ const OFFSET_CHARACTERS_MIN = 4;
 const LETTER_HEADER = /^((kafka_dlt-|kafka_|x-)original-|__(connect|streams|dlq)\.errors\.|dead-letter-)topic$/;
 
 /** @param {{partition: number | string, offset: string}} record */
-function idOf({ partition, offset }) {
+export function idOf({ partition, offset }) {
   return `${partition} ${offset}`;
 }
 

@@ -89,8 +89,8 @@ export const t = defineTexts({
     "{matches}건 일치 · 오프셋 {total}개 중 {read}개 · {bytes} 읽음"],
   lastMatches: ["Only the last {count} matches are shown.", "마지막으로 찾은 {count}건만 표시합니다."],
   unexamined: [
-    "{count} {count|record was|records were} too large or too deeply nested to be searched completely.",
-    "레코드 {count}개는 너무 크거나 중첩이 깊어 끝까지 검색하지 못했습니다."],
+    "{count} {count|record|records} could not be searched completely: too large, too deeply nested, or a dead letter without its value.",
+    "레코드 {count}개는 너무 크거나, 중첩이 깊거나, 값이 없는 데드 레터여서 끝까지 검색하지 못했습니다."],
   undecoded: [
     "{count} {count|record|records} could not be decoded, and {count|was|were} treated as bytes.",
     "레코드 {count}개는 디코딩하지 못해 바이트로 처리했습니다."],

@@ -18,6 +18,7 @@ def test_quotas_are_set_listed_and_removed(healthy, api):
     api.patch("/quotas", setting("request_percentage", "12.5"), user="", client_id="api a&b")
     eventually(lambda: quotas_of(api, "api")
                == [({"user": "", "client_id": "api a&b"}, {"request_percentage": "12.5"})])
+    assert quotas_of(api, "API A") == quotas_of(api, "api")
     for name, value in ("producer_byte_rate", "-1"), ("producer_byte_rate", "x"), ("connection_creation_rate", "1"):
         assert api.error("PATCH", "/quotas", setting(name, value), user="api").status == 400
     assert api.error("PATCH", "/quotas", setting("producer_byte_rate", "1")).status == 400

@@ -64,7 +64,7 @@ def test_field_paths_and_their_commands(healthy, page):
         page.keyboard.press("Enter")
 
     for path, offsets in (("$.customer.id", [0]), ("items[0].qty", [1]), ("items[*].qty", [1, 2]), ('$["a.b"]', [3]),
-                          ("a.b", [3, 4])):
+                          ("a.b", [3, 4]), ("items.0.qty", [1]), ("$.items.1.qty", [2])):
         search(path)
         expect(rows.locator(".toggle")).to_have_text([str(each) for each in reversed(offsets)])
         lines = web_console.run_command(page.locator(".command code").inner_text()).splitlines()

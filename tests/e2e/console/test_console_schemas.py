@@ -102,6 +102,24 @@ def test_a_search_counts_each_undecoded_record_once(healthy, api, schema):
     assert [each["offset"] for each in tail["records"]] == ["7"] and tail["undecoded_records"] == 200
 
 
+def test_a_search_counts_the_letters_whose_fields_it_cannot_see(healthy, api, schema):
+    healthy.create_topic("dlq.unseen", 1)
+    produce(healthy, "dlq.unseen", [share_letter("unseen", 0), share_letter("unseen", 1, value=order(1)),
+                                    share_letter("unseen", 2, value=schema.framed(order(1))),
+                                    {"key": "deleted", "headers": [("a", "b")]}, {"key": b"\xff", "value": "{}"}])
+    step = api.post("/topics/dlq.unseen/records/search-tail", {"kind": "field", "field": "qty", "query": "1"})
+    assert [each["offset"] for each in step["records"]] == ["2"] and "retry_cursor" not in step
+    assert (step["unexamined_records"], step["undecoded_records"]) == (1, 1)
+
+
+def test_a_match_in_the_key_has_its_decoded_value(healthy, api, schema):
+    healthy.create_topic("parts", 1)
+    produce(healthy, "parts", [{"key": schema.framed(order(1)), "value": schema.framed(order(2))}])
+    step = api.post("/topics/parts/records/search-tail", {"kind": "field", "field": "qty", "query": "1", "in": "key"})
+    [record] = step["records"]
+    assert [json.loads(record[f"decoded_{part}"]["json"]["text"])["qty"] for part in ("key", "value")] == [1, 2]
+
+
 def test_numeric_keys_leave_the_look_ups_for_values(healthy, api, registry, schema):
     """Each key looks like another schema ID, and the only match has a schema that no earlier record has."""
     newer = registry.register("keyed-value", ORDER | {"doc": "newer"})
@@ -219,6 +237,37 @@ def test_a_hung_registry_delays_only_records_with_a_schema(make_cluster):
             assert [record["decoded_value"]["is_temporary"] for record in each.result()] == [True] * 50
         hung.responding.set()
         eventually(lambda: "json" in records_of(api, "late")[0]["decoded_value"], 60, pause=0.2)
+
+
+@pytest.mark.parametrize("search_words", ["&kind=field&field=qty&q=1", ""], ids=["filtered", "unfiltered"])
+def test_a_live_tail_reads_records_again_once_their_schema_arrives(make_cluster, page, search_words):
+    with schema_registry.Registry() as slow:
+        cluster = web_console.start(web_console.enable(make_cluster(1, settings_for(slow))))
+        cluster.create_topic("late", 1)
+        produce(cluster, "late", [{"value": '{"qty": 1}'}])
+        page.goto(page_url(cluster[1], f"#/records?topic=late&tail=true{search_words}"))
+        rows, notice = page.locator("tr.summary"), page.get_by_text("1 record could not be decoded")
+        expect(rows).to_have_count(1)
+        slow.responding.clear()
+        produce(cluster, "late", [{"value": slow.register("late-value", ORDER).framed(order(1))}])
+        expect(notice).to_be_visible()
+        produce(cluster, "late", [{"value": '{"qty": 1, "name": "plain"}'}])
+        expect(rows.first).to_contain_text("plain")
+        expect(notice).to_be_visible()
+        slow.responding.set()
+        expect(rows.nth(1)).to_contain_text(str(BIG), timeout=60_000)
+        expect(rows.locator(".toggle")).to_have_text(["2", "1", "0"])
+        expect(notice).to_have_count(0)
+
+
+def test_the_editor_offers_a_number_format_once(healthy, page):
+    healthy.create_topic("longs", 1)
+    produce(healthy, "longs", [{"value": struct.pack(">q", 7)}])
+    page.goto(page_url(healthy[1], "#/records?topic=longs&partition=0&offset=0&value_format=long"))
+    page.get_by_role("button", name="Edit and produce").click()
+    encodings = page.get_by_role("dialog").locator(".editor select").nth(1)
+    expect(encodings.locator("option:checked")).to_have_text("Long")
+    expect(encodings.locator("option", has_text="Long")).to_have_count(1)
 
 
 def test_browse_search_and_produce(healthy, page, registry, schema, tmp_path):

@@ -214,6 +214,11 @@ def test_letters_are_found_by_a_path_with_an_index(healthy, topic):
         assert [row["letter"] for row in json.loads(found.stdout)] == letters
     assert "path is invalid" in garam(healthy, "dlq", "show", topic, "--field", "items[x]=5", code=1).stderr
 
+    produce(healthy, topic, [{"value": order(7, "bad")}, {"value": "not JSON"}])
+    found = garam(healthy, "dlq", "show", topic, "--field", "items.1.qty=5", "--json", code=1)
+    assert [row["letter"] for row in json.loads(found.stdout)] == ["0:0"]
+    assert "1 letter could not be searched by field" in found.stderr
+
 
 def test_a_long_title_of_a_json_schema_is_not_repeated_for_each_record(healthy, registry, topic):
     schema = registry.register("titled", {"title": "x" * 900_000}, "JSON")

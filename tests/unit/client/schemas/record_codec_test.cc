@@ -2,7 +2,9 @@
 
 #include <gmock/gmock.h>
 
+#include <chrono>
 #include <string>
+#include <thread>
 
 #include "client/schemas/framing.h"
 #include "client/schemas/local_schema.h"
@@ -50,11 +52,11 @@ TEST_F(RecordCodecTest, DecodesAndCorrectsWithTheGuidAndIndexesInAHeader) {
   EXPECT_EQ(decoded.key.state, State::kPlain);
   EXPECT_EQ(decoded.value.json, R"({"c":5})");
   EXPECT_EQ(decoded.value.schema_guid, guid);
-  EXPECT_EQ(codec_.Correct(PayloadOf("t", contents, Part::kValue), R"({"c":6})").value_or(""),
+  EXPECT_EQ(codec_.Correct(PayloadOf("t", contents, Part::kValue), R"({"c":6})")->bytes,
             "\x08\x06");
 }
 
-TEST_F(RecordCodecTest, CountsTheRecordsThatItCannotDecode) {
+TEST_F(RecordCodecTest, SaysWhyItCannotDecodeARecord) {
   EXPECT_THAT(codec_.DecodeRecord("t", {.value = "\0\0\0\0\1\x0a"s}).value.reason,
               HasSubstr("ends too early"));
   EXPECT_THAT(codec_.DecodeRecord("t", {.key = "\0\0\0\0\x09"s}).key.reason,
@@ -64,7 +66,37 @@ TEST_F(RecordCodecTest, CountsTheRecordsThatItCannotDecode) {
   EXPECT_THAT(codec_.DecodeRecord("t", {"k", "v", {{"__key_schema_id", "\1short"}}}).key.reason,
               HasSubstr("neither a schema ID nor a GUID"));
   EXPECT_EQ(codec_.DecodeRecord("t", {"\0\0\0\0\0\0\0\7"s, "text"}).key.state, State::kPlain);
-  EXPECT_EQ(codec_.undecoded_records(), 4);
+}
+
+TEST_F(RecordCodecTest, ARecordOfViewsHasItsSchemaHeadersAndFormats) {
+  const std::string id = "\0\0\0\0\1"s;
+  const DecodedRecord decoded = codec_.DecodeRecord(
+      {.key = "\1\1", .value = "\x0a\2x", .headers = {{"other", "a"}, {"__value_schema_id", id}}},
+      {.key = Format::kShort});
+  EXPECT_EQ(decoded.key.json, "257");
+  EXPECT_EQ(decoded.value.json, R"({"a":5,"b":"x"})");
+}
+
+TEST_F(RecordCodecTest, KeysDoNotUseUpTheLookupsOfValues) {
+  RecordCodec codec({.registry = registry_.get()});
+  for (int32_t id = 100; id < 100 + Allowance().lookups; ++id) {
+    codec.DecodeRecord("t", {.key = PrefixOf(id, {})});
+  }
+  const DecodedRecord decoded = codec.DecodeRecord("t", {PrefixOf(9, {}), PrefixOf(3, {}) + "1"});
+  EXPECT_THAT(decoded.key.reason, HasSubstr("too many"));
+  EXPECT_THAT(decoded.value.reason, testing::Not(HasSubstr("too many")));
+}
+
+TEST_F(RecordCodecTest, ReportsHowLongItHasWaited) {
+  transport_->SetHanging(true);
+  std::thread registry([this] {
+    transport_->AwaitRequests(1);
+    clock_.Advance(std::chrono::seconds(1));
+    transport_->SetHanging(false);
+  });
+  codec_.Decode({.bytes = PrefixOf(1, {})});
+  registry.join();
+  EXPECT_EQ(codec_.waited(), std::chrono::seconds(1));
 }
 
 TEST_F(RecordCodecTest, ShowsOnlyTheIdWithoutARegistry) {
@@ -102,13 +134,14 @@ TEST_F(RecordCodecTest, EncodesTheMessageIndexes) {
 
 TEST_F(RecordCodecTest, SaysThatJsonIsNotValidated) {
   EXPECT_FALSE(codec_.Encode({.id = 3}, "[1]")->is_validated);
+  EXPECT_FALSE(codec_.Correct({.bytes = PrefixOf(3, {}) + "[1]"}, "[2]")->is_validated);
   EXPECT_THAT(codec_.Encode({.id = 3}, "[1"), testing::Not(IsOk()));
 }
 
 TEST_F(RecordCodecTest, ACorrectionKeepsTheIdAndAnUnchangedOneTheBytes) {
   const std::string padded = "\0\0\0\0\1\x8a\0\2x"s;  // 5 in two bytes.
-  EXPECT_EQ(*codec_.Correct({.bytes = padded}, R"({"b": "x", "a": 5})"), padded);
-  EXPECT_EQ(*codec_.Correct({.bytes = padded}, R"({"a":6,"b":"x"})"), "\0\0\0\0\1\x0c\2x"s);
+  EXPECT_EQ(codec_.Correct({.bytes = padded}, R"({"b": "x", "a": 5})")->bytes, padded);
+  EXPECT_EQ(codec_.Correct({.bytes = padded}, R"({"a":6,"b":"x"})")->bytes, "\0\0\0\0\1\x0c\2x"s);
   EXPECT_TRUE(absl::IsFailedPrecondition(codec_.Correct({.bytes = "text"}, "1").status()));
 }
 
@@ -127,7 +160,7 @@ TEST_F(RecordCodecTest, PrimitivesAreValidJson) {
   const std::string nan = "\x7f\xf8\0\0\0\0\0\1"s;
   EXPECT_EQ(codec_.Decode({.bytes = "\xff\xff\xff\xfe"}, Format::kInt).json, "-2");
   EXPECT_EQ(codec_.Decode({.bytes = nan}, Format::kDouble).json, R"("NaN")");
-  EXPECT_EQ(*codec_.Correct({.bytes = nan}, R"( "NaN" )", Format::kDouble), nan);
+  EXPECT_EQ(codec_.Correct({.bytes = nan}, R"( "NaN" )", Format::kDouble)->bytes, nan);
   EXPECT_EQ(codec_.Decode({.bytes = "abc"}, Format::kLong).state, State::kFailed);
   EXPECT_EQ(codec_.Decode({.bytes = "\0\0\0\0\1x"s}, Format::kBytes).state, State::kPlain);
 }
