@@ -22,6 +22,7 @@
 #include "common/executor.h"
 #include "common/ids.h"
 #include "common/types/broker_event.h"
+#include "common/types/stop_verdict.h"
 #include "common/types/transaction_join.h"
 #include "common/uuid.h"
 #include "coordinator/metadata/controller/controller_messages.h"
@@ -79,6 +80,13 @@ class Broker {
   // Why clients should prefer other brokers, such as a hung disk. Empty if they need not. Any
   // thread.
   virtual std::string degradation() const { return ""; }
+  // What this broker has yet to catch up with since its start; empty if there is nothing. It names
+  // no topic. Any thread.
+  virtual std::string catch_up_problem() const { return ""; }
+  // Finds out whether `node` can stop now. kBrokerIdNotRegistered. `done` runs on executor `shard`.
+  // Any thread.
+  using StopDone = absl::AnyInvocable<void(absl::StatusOr<StopVerdict>) &&>;
+  virtual void CheckStop(NodeId node, size_t shard, StopDone done) = 0;
   // The nodes whose disk hangs. Any thread.
   virtual std::set<NodeId> hung_nodes() const { return {}; }
   // Leader, epoch, ISR and offline replicas as known here. Any thread.

@@ -280,6 +280,10 @@ void BrokerCore::Start(PeerControl& control, PeerStreams& streams) {
   });
 }
 
+void BrokerCore::WatchCatchUp() {
+  executor(0).Post([this] { cluster_.WatchCatchUp(); });
+}
+
 // A witness's row stays when the group has another one, and goes with the topic.
 // The topics that were deleted in one turn share one job of the pool.
 void BrokerCore::ForgetWitnesses() {

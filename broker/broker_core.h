@@ -75,6 +75,11 @@ class BrokerCore final : public Broker {
   NodeIdentity identity() const { return cluster_.identity(); }
 
   void Start(PeerControl& control, PeerStreams& streams);
+  // Call it once the broker accepts clients. Until then, catch_up_problem reports that it does not.
+  void WatchCatchUp();
+  // Keeps serving, and calls `done` when the broker can stop or waiting cannot help; at the latest
+  // during HandOver. Call it at most once.
+  void AwaitSafeStop(Task done);
   // Gives its leaderships to others, `deadline` at the latest, and then leaves clients a moment to
   // follow them while this broker still answers; `done` on executor 0.
   void HandOver(MonoTime deadline, Task done);
@@ -119,6 +124,8 @@ class BrokerCore final : public Broker {
   NodeId controller() const override { return cluster_.controller(); }
   std::string cluster_problem() const override { return cluster_.Problem(); }
   std::string degradation() const override { return cluster_.degradation().WhyNotReady(); }
+  std::string catch_up_problem() const override { return cluster_.CatchUpProblem(); }
+  void CheckStop(NodeId node, size_t shard, StopDone done) override;
   std::set<NodeId> hung_nodes() const override { return cluster_.degradation().HungNodes(); }
   PartitionState StateOf(const TopicImage& topic, int32_t partition) const override;
   bool may_be_cut_off() const override { return cluster_.may_be_cut_off(); }

@@ -1,4 +1,5 @@
-// The shutdown of BrokerCore: it hands over its leaderships, and then closes everything.
+// The shutdown of BrokerCore: it may wait until it can stop, hands over its leaderships, and then
+// closes everything.
 #include <utility>
 
 #include "broker/broker_core.h"
@@ -14,6 +15,23 @@ namespace {
 constexpr Duration kClientRefreshWait = Millis(200);
 
 }  // namespace
+
+void BrokerCore::CheckStop(NodeId node, size_t shard, StopDone done) {
+  StopDone respond = [&home = executor(shard),
+                      done = std::move(done)](absl::StatusOr<StopVerdict> verdict) mutable {
+    home.Post([done = std::move(done), verdict = std::move(verdict)]() mutable {
+      std::move(done)(std::move(verdict));
+    });
+  };
+  executor(0).Post([this, node, respond = std::move(respond)]() mutable {
+    cluster_.CheckStop(node, std::move(respond));
+  });
+}
+
+void BrokerCore::AwaitSafeStop(Task done) {
+  executor(0).Post(
+      [this, done = std::move(done)]() mutable { cluster_.AwaitSafeStop(std::move(done)); });
+}
 
 void BrokerCore::HandOver(MonoTime deadline, Task done) {
   env_.executors[0]->Post([this, deadline, done = std::move(done)]() mutable {

@@ -140,9 +140,7 @@ PartitionCounts Count(const Broker& broker) {
   return counts;
 }
 
-}  // namespace
-
-absl::Status BrokerIsReady(const Broker& broker) {
+absl::Status CheckRegisteredAndFit(const Broker& broker) {
   const auto image = broker.image();
   if (image->cluster_id().empty()) {
     return MakeError(Errc::kNoController, "not in a cluster yet");
@@ -153,6 +151,19 @@ absl::Status BrokerIsReady(const Broker& broker) {
   if (const std::string degradation = broker.degradation(); !degradation.empty()) {
     return absl::UnavailableError(degradation);
   }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::Status BrokerIsServing(const Broker& broker) {
+  RETURN_IF_ERROR(CheckRegisteredAndFit(broker));
+  const std::string problem = broker.catch_up_problem();
+  return problem.empty() ? absl::OkStatus() : absl::UnavailableError(problem);
+}
+
+absl::Status BrokerIsReady(const Broker& broker) {
+  RETURN_IF_ERROR(CheckRegisteredAndFit(broker));
   if (broker.controller() == kNoNode) {
     return MakeError(Errc::kNoController, "the cluster has no controller at this moment");
   }

@@ -353,6 +353,7 @@ absl::Status BrokerProcess::Serve() {
     RETURN_IF_ERROR(gateway_->Start());
     metrics_.AddSource([this](MetricSink& sink) { gateway_->CollectMetrics(sink); });
   }
+  if (http_ != nullptr) core_->WatchCatchUp();
   state_ = BrokerRunState::kRunning;
   LogReady();
   return absl::OkStatus();
@@ -377,6 +378,14 @@ void BrokerProcess::LogReady() const {
       "(kafka.server.KafkaServer); "
       "Transitioning from RECOVERY to RUNNING; Kafka Server started; Kafka startTimeMs: {}",
       config_.node_id.value(), clock_.WallMs());
+}
+
+std::unique_ptr<ShutdownWait> BrokerProcess::AwaitSafeStop() {
+  LogInfo("told to stop; checking that no partition becomes unwritable");
+  core_->AwaitSafeStop([this] { events_.CanStop(); });
+  const std::vector<ShardLoop*> shards = Shards();
+  return std::make_unique<ShutdownWait>(
+      clock_, std::vector<Executor*>(shards.begin(), shards.end()), config_.shutdown_wait);
 }
 
 void BrokerProcess::CloseDoors() {

@@ -12,6 +12,7 @@
 #include "absl/status/status.h"
 #include "broker/app/broker_state.h"
 #include "broker/app/idle_metrics.h"
+#include "broker/app/shutdown_wait.h"
 #include "broker/asio/asio_executor.h"
 #include "broker/asio/shared_port.h"
 #include "broker/broker_core.h"
@@ -46,6 +47,8 @@ class BrokerProcess {
   absl::Status Start();
   // Opens the Kafka listeners: the broker is in the cluster.
   absl::Status Serve();
+  // Keeps serving, and calls ProcessEvents::CanStop when the broker can stop. Call it at most once.
+  std::unique_ptr<ShutdownWait> AwaitSafeStop();
   enum class Stopped {
     kWhole,       // Everything has ended.
     kLeftBehind,  // The logs are closed. Something else hangs, and may still use this object.

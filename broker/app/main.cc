@@ -7,6 +7,8 @@
 #include <cstdlib>
 #include <filesystem>
 #include <iostream>
+#include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -134,13 +136,22 @@ int Run(const CommandLine& command_line, char** argv) {
   BrokerProcess process(loaded->config, events);
   absl::Status status = process.Start();
   SetLogLevel(loaded->config.log_level);
+  std::unique_ptr<ShutdownWait> wait;
   while (status.ok()) {
-    switch (events.Wait()) {
+    switch (events.Wait(wait == nullptr ? std::nullopt : std::optional(wait->next_check()))) {
       case ProcessEvents::Event::kReady:
         status = process.Serve();
         break;
       case ProcessEvents::Event::kFatal:
         status = events.reason();
+        break;
+      case ProcessEvents::Event::kTerminate:
+        if (loaded->config.shutdown_wait == Duration::zero()) return Stop(process);
+        // A kubelet that restarts repeats the signal, which must not end the wait.
+        if (wait == nullptr) wait = process.AwaitSafeStop();
+        break;
+      case ProcessEvents::Event::kTimeout:
+        if (wait->IsOver()) return Stop(process);
         break;
       case ProcessEvents::Event::kStop:
         return Stop(process);

@@ -38,6 +38,14 @@ void ProcessEvents::Ready() {
   Wake();
 }
 
+void ProcessEvents::CanStop() {
+  {
+    std::lock_guard lock(mutex_);
+    can_stop_ = true;
+  }
+  Wake();
+}
+
 void ProcessEvents::Fatal(const absl::Status& reason) {
   {
     std::lock_guard lock(mutex_);
@@ -52,24 +60,31 @@ void ProcessEvents::Wake() {
   [[maybe_unused]] ssize_t written = write(wake_fd_, &one, sizeof(one));
 }
 
-ProcessEvents::Event ProcessEvents::Wait() {
+ProcessEvents::Event ProcessEvents::Wait(std::optional<MonoTime> until) {
   for (;;) {
     {
       std::lock_guard lock(mutex_);
       if (!reason_.ok()) return Event::kFatal;
       if (std::exchange(ready_, false)) return Event::kReady;
+      if (can_stop_) return Event::kStop;
+    }
+    int timeout_ms = -1;
+    if (until) {
+      timeout_ms =
+          static_cast<int>(std::chrono::ceil<Millis>(*until - MonoTime::clock::now()).count());
+      if (timeout_ms <= 0) return Event::kTimeout;
     }
     pollfd fds[] = {{signal_fd_, POLLIN, 0}, {wake_fd_, POLLIN, 0}};
-    if (poll(fds, 2, -1) < 0) continue;
+    if (poll(fds, 2, timeout_ms) < 0) continue;
     if ((fds[1].revents & POLLIN) != 0) {
       uint64_t count;
       [[maybe_unused]] ssize_t got = read(wake_fd_, &count, sizeof(count));
       continue;
     }
     if ((fds[0].revents & POLLIN) != 0) {
-      signalfd_siginfo info;
+      signalfd_siginfo info{};
       [[maybe_unused]] ssize_t got = read(signal_fd_, &info, sizeof(info));
-      return Event::kStop;
+      return info.ssi_signo == SIGTERM ? Event::kTerminate : Event::kStop;
     }
   }
 }

@@ -61,6 +61,7 @@ NodeManager::Options Cluster::NodeOptions() {
       .on_event =
           [this](NodeId node, NodeEvent event) {
             if (event == NodeEvent::kDown) env_.on_down(node);
+            if (event == NodeEvent::kRestarted) processes_.OnRestarted(node, env_.clock.Mono());
             router_.BroadcastNodeEvent(node, event);
           },
       .on_started = [this](NodeId node, MonoTime at) { router_.BroadcastNodeStart(node, at); },
@@ -99,11 +100,13 @@ NodeManager::Options Cluster::NodeOptions() {
       .condition = [this] { return degradation_.Beat(nodes_.peers()); },
       .has_slow_writes =
           [this] { return env_.shards[0]->background_budget().HasSlowWrites(env_.clock.Mono()); },
-      .on_heartbeat = std::bind_front(&Cluster::OnHeartbeat, this)};
+      .on_heartbeat = std::bind_front(&Cluster::OnHeartbeat, this),
+      .stop_phase = [this] { return processes_.own_phase(); }};
 }
 
 void Cluster::OnHeartbeat(NodeId from, const Heartbeat& heartbeat) {
   degradation_.OnHeartbeat(from, heartbeat);
+  processes_.OnHeartbeat(from, heartbeat, env_.clock.Mono());
   if (!heartbeat.has_slow_writes) return;
   env_.shards[0]->background_budget().OnPeerHasSlowWrites(from, env_.clock.Mono());
 }
@@ -163,8 +166,15 @@ ControllerClient::Options Cluster::ControllerOptions() {
           .handle_here = std::bind_front(&MetadataHost::HandleControllerRequest, &metadata_)};
 }
 
+StopEnv Cluster::StopParts() {
+  const auto state_of = [this](RaftGroupId group) { return StateOf(group); };
+  return {env_.executor, env_.clock,    config_,   nodes_,      processes_, leaders_,
+          degradation_,  registration_, metadata_, controller_, state_of};
+}
+
 void Cluster::Start(PeerControl& control, PeerStreams& streams) {
   controller_.Start(control);
+  stop_checks_.Start(control);
   nodes_.Start(control, streams);
   formation_.Start(control);
   RunPeriodicChecks();
@@ -172,6 +182,8 @@ void Cluster::Start(PeerControl& control, PeerStreams& streams) {
 
 void Cluster::BeginStop() {
   stopping_ = true;
+  stop_wait_.End();
+  catch_up_.Stop();
   registration_.BeginStop();
   metadata_.BeginStop();
 }
@@ -180,6 +192,7 @@ void Cluster::Disconnect() {
   BeginStop();
   lifetime_.End();
   leader_tracker_.FlushLog();
+  stop_checks_.Stop();
   formation_.Stop();
   nodes_.Stop();
   controller_.Stop();
@@ -378,6 +391,10 @@ std::string Cluster::Problem() const {
     problems.push_back(absl::StrCat("controller ", node.value(), " is down"));
   }
   for (std::string& problem : degradation_.Problems()) problems.push_back(std::move(problem));
+  for (const NodeId node : processes_.WaitingAmong(live)) {
+    problems.push_back(absl::StrCat("node ", node.value(), " waits until it can stop: run `garam ",
+                                    "cluster can-stop ", node.value(), "`"));
+  }
   // The partitions are not named, because the caller may have no right to describe their topics.
   const auto exists = [&current](RaftGroupId group) {
     return current->FindGroup(group) != nullptr;

@@ -10,6 +10,8 @@
 //   DegradationWatch    finds the nodes whose disk or network makes them unfit to lead
 //   MessageRouter       passes their Raft messages and liveness events to the shards
 //   LeaderTracker       announces, counts and logs changes of partition leaders and ISRs
+//   StopChecks          finds out whether a node can stop, and StopWait waits until this one can
+//   CatchUpWatch        finds out when this node's replicas have caught up after its start
 //
 // Lifecycle: construct, then Start. Env::on_ready is called once the broker is registered. To shut
 // down, call BeginStop, Disconnect and Close, in that order.
@@ -23,6 +25,7 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "broker/cluster/directory/data_folder.h"
@@ -36,6 +39,9 @@
 #include "broker/cluster/nodes/leader_table.h"
 #include "broker/cluster/nodes/message_router.h"
 #include "broker/cluster/nodes/node_manager.h"
+#include "broker/cluster/stop/catch_up_watch.h"
+#include "broker/cluster/stop/stop_checks.h"
+#include "broker/cluster/stop/stop_wait.h"
 #include "broker/cluster/survivor_watch.h"
 #include "broker/config/broker_config.h"
 #include "broker/replica/shard.h"
@@ -91,6 +97,10 @@ class Cluster {
   void Start(PeerControl& control, PeerStreams& streams);
   // See Broker::RequestUncleanElections.
   void RequestUncleanElections(const std::vector<RaftGroupId>& groups);
+  // See CatchUpWatch::Start, StopChecks::Check and StopWait::Begin.
+  void WatchCatchUp() { catch_up_.Start(); }
+  void CheckStop(NodeId node, StopChecks::Done done) { stop_checks_.Check(node, std::move(done)); }
+  void AwaitSafeStop(Task done) { stop_wait_.Begin(std::move(done)); }
   // Stops reacting to metadata changes. Call it before leaderships are handed over.
   void BeginStop();
   // Stops all communication with other brokers. Pending controller calls fail with kShuttingDown.
@@ -124,6 +134,7 @@ class Cluster {
   ReplicaView replica_view() const;
   std::set<NodeId> available_nodes() const { return metadata_.AvailableNodes(); }
   std::string Problem() const;  // See Broker::cluster_problem.
+  std::string CatchUpProblem() const { return catch_up_.Problem(); }
   const DegradationWatch& degradation() const { return degradation_; }
   NodeId controller() const { return StateOf(kMetadataGroup).leader; }
   LeaderTable& leaders() { return leaders_; }
@@ -135,7 +146,10 @@ class Cluster {
     leader_tracker_.ReportLeaderless(group, report);
   }
   void Forget(RaftGroupId group) { leader_tracker_.Forget(group); }
-  void CollectMetrics(MetricSink& sink) { leader_tracker_.CollectMetrics(sink); }
+  void CollectMetrics(MetricSink& sink) {
+    leader_tracker_.CollectMetrics(sink);
+    stop_wait_.CollectMetrics(sink);
+  }
   // The local replica of the metadata group, or null until it is open. Use it on executor 0.
   const Replica* metadata_replica() const { return metadata_.replica(); }
 
@@ -145,6 +159,7 @@ class Cluster {
   ClusterFormation::Options FormationOptions();
   MetadataHost::Options MetadataOptions();
   ControllerClient::Options ControllerOptions();
+  StopEnv StopParts();
 
   void OnApplied(const MetadataImage::Applied& applied);
   void OnNotLeading(NodeId node, const std::vector<LeaderState>& states);
@@ -162,6 +177,7 @@ class Cluster {
   const Env env_;
   const StartId start_id_;
   LeaderTable leaders_;
+  NodeProcesses processes_{config_.node_id, config_.suspect, env_.clock.Mono()};
   MessageRouter router_;
   DegradationWatch degradation_;
   NodeManager nodes_;
@@ -172,6 +188,9 @@ class Cluster {
   BrokerRegistration registration_;
   MetadataHost metadata_;
   SurvivorWatch survivor_watch_;
+  StopChecks stop_checks_{StopParts()};
+  StopWait stop_wait_{StopParts(), stop_checks_};
+  CatchUpWatch catch_up_{StopParts()};
 
   bool stopping_ = false;
   bool fenced_ = false;

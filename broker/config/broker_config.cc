@@ -402,6 +402,8 @@ absl::Status Loader::LoadTimings() {
   config_.election = MillisOf("garam.election.ms");
   config_.degraded_after = MillisOf("garam.degraded.ms");
   config_.shutdown_max = MillisOf("garam.shutdown.max.ms");
+  const Duration wait = MillisOf("garam.shutdown.wait.ms");
+  config_.shutdown_wait = wait < Duration::zero() ? kForever : wait;
   if (config_.suspect < 2 * config_.heartbeat) {
     return settings_.Error("garam.suspect.ms", "must be at least twice garam.heartbeat.ms");
   }

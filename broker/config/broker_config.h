@@ -144,6 +144,8 @@ struct BrokerConfig {
   size_t inflight_bytes_max = size_t{8} << 20;  // The same.
   // How long a clean stop may take to hand over leaderships.
   Duration shutdown_max = Millis(4000);
+  // How long SIGTERM may wait until the broker can stop safely. 0: it does not wait.
+  Duration shutdown_wait{};
 
   int64_t scrub_bytes_per_second = 4 << 20;  // 0: never.
   CleanerSettings cleaner;

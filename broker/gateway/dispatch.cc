@@ -15,6 +15,7 @@ void HandleAlterReplicaLogDirs(RequestPtr request);
 void HandleAlterShareGroupOffsets(RequestPtr request);
 void HandleAlterUserScramCredentials(RequestPtr request);
 void HandleApiVersions(RequestPtr request);
+void HandleCheckBrokerStop(RequestPtr request);
 void HandleConsumerGroupDescribe(RequestPtr request);
 void HandleConsumerGroupHeartbeat(RequestPtr request);
 void HandleCreateAcls(RequestPtr request);
@@ -228,6 +229,7 @@ constexpr ApiRow kRows[] = {
     {ApiKey::kDescribeShareWindows,
      HandleDescribeShareWindows,
      {kDescribeOnGroup, kDescribeOnTopic}},
+    {ApiKey::kCheckBrokerStop, HandleCheckBrokerStop, {kDescribeOnCluster, kDescribeOnTopic}},
 };
 
 }  // namespace

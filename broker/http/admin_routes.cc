@@ -1,5 +1,6 @@
 #include "broker/http/admin_routes.h"
 
+#include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
 #include <string>
@@ -19,6 +20,7 @@ namespace {
 
 constexpr Duration kMovesTimeLimit = Millis(10'000);
 const std::string kDrain = "/drain";
+const std::string kCanStop = "/can-stop";
 
 int64_t LedBy(const Broker& broker, const MetadataImage& image, NodeId node) {
   int64_t led = 0;
@@ -83,10 +85,52 @@ void Drain(Broker& broker, NodeId node, HttpDone done) {
                        });
 }
 
+boost::json::object DescribeObstacles(const StopObstacles& obstacles) {
+  boost::json::array examples;
+  for (const StopObstacle& example : obstacles.examples) examples.emplace_back(example.Text());
+  return {{"count", obstacles.count}, {"examples", std::move(examples)}};
+}
+
+HttpResponse DescribeVerdict(NodeId node, const StopVerdict& verdict, bool allows_unprotected) {
+  const StopAnswer answer = verdict.Answer(allows_unprotected);
+  boost::json::value unknown;
+  if (!verdict.unknown.empty()) unknown = verdict.unknown;
+  boost::json::array waiting;
+  for (const NodeId each : verdict.waiting) waiting.emplace_back(each.value());
+  const boost::json::object description{{"broker", node.value()},
+                                        {"can_stop", answer == StopAnswer::kYes},
+                                        {"unknown", unknown},
+                                        {"blocking", DescribeObstacles(verdict.blocking)},
+                                        {"unprotected", DescribeObstacles(verdict.unprotected)},
+                                        {"waiting_brokers", waiting}};
+  const unsigned refusal = answer == StopAnswer::kNo ? 409 : 503;
+  return {.status = answer == StopAnswer::kYes ? 200 : refusal,
+          .content_type = "application/json",
+          .body = boost::json::serialize(description) + "\n"};
+}
+
+void AnswerCanStop(Broker& broker, NodeId node, const std::string& query, HttpDone done) {
+  const bool allows_unprotected = query == "allow_unprotected=true";
+  if (!allows_unprotected && !query.empty() && query != "allow_unprotected=false") {
+    return std::move(done)(
+        {.status = 400, .body = "the only parameter is allow_unprotected=true or false\n"});
+  }
+  broker.CheckStop(node, 0,
+                   [node, allows_unprotected,
+                    done = std::move(done)](const absl::StatusOr<StopVerdict>& verdict) mutable {
+                     if (!verdict.ok()) {
+                       return std::move(done)({.status = 404, .body = "no such broker\n"});
+                     }
+                     std::move(done)(DescribeVerdict(node, *verdict, allows_unprotected));
+                   });
+}
+
 void AnswerBroker(Broker& broker, const HttpCall& call, HttpDone done) {
   std::string rest = call.rest;
   const bool drain = absl::EndsWith(rest, kDrain);
+  const bool can_stop = absl::EndsWith(rest, kCanStop);
   if (drain) rest.resize(rest.size() - kDrain.size());
+  if (can_stop) rest.resize(rest.size() - kCanStop.size());
   int32_t node = 0;
   if (!absl::SimpleAtoi(rest, &node) || node < 0) {
     return std::move(done)({.status = 404, .body = "not found\n"});
@@ -96,7 +140,13 @@ void AnswerBroker(Broker& broker, const HttpCall& call, HttpDone done) {
         {.status = 405, .body = "use POST to drain a broker and GET to describe it\n"});
   }
   if (drain) return Drain(broker, NodeId(node), std::move(done));
+  if (can_stop) return AnswerCanStop(broker, NodeId(node), call.query, std::move(done));
   std::move(done)(DescribeBroker(broker, NodeId(node)));
+}
+
+HttpResponse AnswerOfProbe(const absl::Status& status, const char* success) {
+  if (status.ok()) return {.body = success};
+  return {.status = 503, .body = absl::StrCat(status.message(), "\n")};
 }
 
 void AddMetricsRoute(HttpServer& server, const char* path, Broker& broker, const Metrics& metrics) {
@@ -125,9 +175,10 @@ void AddAdminRoutes(HttpServer& server, Broker& broker, const Metrics& own,
   server.Route("/health", HttpRule::kAnybody,
                [](const HttpCall&, HttpDone done) { std::move(done)({.body = "alive\n"}); });
   server.Route("/ready", HttpRule::kAnybody, [&broker](const HttpCall&, HttpDone done) {
-    const absl::Status status = BrokerIsReady(broker);
-    if (status.ok()) return std::move(done)({.body = "ready\n"});
-    std::move(done)({.status = 503, .body = absl::StrCat(status.message(), "\n")});
+    std::move(done)(AnswerOfProbe(BrokerIsReady(broker), "ready\n"));
+  });
+  server.Route("/serving", HttpRule::kAnybody, [&broker](const HttpCall&, HttpDone done) {
+    std::move(done)(AnswerOfProbe(BrokerIsServing(broker), "serving\n"));
   });
   server.RouteUnder("/admin/brokers/", HttpRule::kDescribeCluster,
                     [&broker](const HttpCall& call, HttpDone done) {

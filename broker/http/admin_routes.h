@@ -1,6 +1,8 @@
 // What a broker answers over HTTP:
 //   /health   200 while the process serves its loops;
 //   /ready    200 once the broker can serve clients, else 503 with the reason;
+//   /serving  200 once it accepts clients and its replicas have caught up, even without a
+//             controller, else 503 with the reason;
 //   /metrics  Prometheus' text format: what this broker knows (docs/metrics.md);
 //   /metrics/cluster  the same of the whole cluster;
 //   /admin/brokers/ID        what broker ID has: registered, alive, partitions, how many of them
@@ -9,7 +11,10 @@
 //                            controller has taken all moves, and the route above shows how far they
 //                            are; 409 with the reason if it cannot be; 503 if the controller has
 //                            not taken some of them. To be repeated at will.
-// /health and /ready are open. A drain needs Alter on the cluster, and the other routes Describe.
+//   /admin/brokers/ID/can-stop  whether broker ID can stop now (JSON): 200 for yes, 409 for no,
+//                            and 503 if that is not known.
+// /health, /ready and /serving are open. A drain needs Alter on the cluster, and the other routes
+// Describe.
 #pragma once
 
 #include "broker/broker.h"

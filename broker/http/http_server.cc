@@ -57,6 +57,10 @@ HttpCaller CallerOf(const HttpConnection& connection, const HttpRequest& request
 
 std::string_view PathOf(std::string_view target) { return target.substr(0, target.find('?')); }
 
+std::string QueryOf(std::string_view target) {
+  return std::string(target.substr(std::min(PathOf(target).size() + 1, target.size())));
+}
+
 // Takes the body out of `request`.
 HttpMessage MessageOf(HttpRequest& request) {
   const std::string target(request.target());
@@ -64,7 +68,7 @@ HttpMessage MessageOf(HttpRequest& request) {
   return {
       .method = request.method() == http::verb::head ? "GET" : std::string(request.method_string()),
       .path = std::string(path),
-      .query = target.substr(std::min(path.size() + 1, target.size())),
+      .query = QueryOf(target),
       .host = std::string(HeaderOf(request, "Host")),
       .origin = std::string(HeaderOf(request, "Origin")),
       .sec_fetch_site = std::string(HeaderOf(request, "Sec-Fetch-Site")),
@@ -251,7 +255,8 @@ void HttpServer::CallApplication(HttpMessage message, HttpCaller caller, HttpDon
 }
 
 void HttpServer::Answer(HttpRequest& request, HttpCaller caller, HttpDone done) {
-  const std::string path(PathOf({request.target().data(), request.target().size()}));
+  const std::string target(request.target());
+  const std::string path(PathOf(target));
   if (application_ != nullptr && application_->Serves(path)) {
     return CallApplication(MessageOf(request), std::move(caller), std::move(done));
   }
@@ -264,7 +269,7 @@ void HttpServer::Answer(HttpRequest& request, HttpCaller caller, HttpDone done) 
       std::ranges::find_if(routes_, [&](const HttpRoute& each) { return Serves(each, path); });
   if (route == routes_.end()) return std::move(done)({.status = 404, .body = "not found\n"});
   if (post && !route->is_prefix) return std::move(done)(kNotAllowed);
-  HttpCall call{post, path.substr(route->path.size())};
+  HttpCall call{post, path.substr(route->path.size()), QueryOf(target)};
   if (!post && route->rule == HttpRule::kAnybody) return route->handler(call, std::move(done));
   CallIfAdmitted(*route, std::move(call), std::move(caller), std::move(done));
 }

@@ -37,8 +37,9 @@
 namespace garam {
 
 struct HttpCall {
-  bool post = false;   // Else it changes nothing: GET or HEAD.
-  std::string rest{};  // Of the path, behind the route's prefix; without the query.
+  bool post = false;    // Else it changes nothing: GET or HEAD.
+  std::string rest{};   // Of the path, behind the route's prefix; without the query.
+  std::string query{};  // Without the question mark.
 };
 
 // The callers who may GET a route. A POST always needs the operation Alter on the cluster.

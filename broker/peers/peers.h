@@ -77,6 +77,11 @@ struct HeartbeatDigests {
   friend bool operator==(const HeartbeatDigests&, const HeartbeatDigests&) = default;
 };
 
+// How far a node is on its way to stopping (broker/cluster/stop/stop_claim.h). The numbers are on
+// the wire, and an unknown one counts as kStopping. Releases before 0.3.0 always appear to be
+// running.
+enum class StopPhase : uint8_t { kRunning = 0, kWaiting = 1, kClaiming = 2, kStopping = 3 };
+
 struct Heartbeat {
   HeartbeatDigests digests{};
   // How many of these the sender has sent since it last received one from the receiver: the stream
@@ -87,6 +92,7 @@ struct Heartbeat {
   // Absent from releases before 0.3.0, and with garam.degraded.ms=0.
   std::optional<NodeCondition> condition{};
   bool has_slow_writes = false;  // See BackgroundBudget.
+  StopPhase stop_phase = StopPhase::kRunning;
 
   friend bool operator==(const Heartbeat&, const Heartbeat&) = default;
 };
@@ -104,6 +110,7 @@ struct FullState {
   std::vector<LeaderlessReplica> leaderless{};
   // The ranges that `led` leaves out, because the requester's hash of them was correct.
   std::set<RaftGroupId> omitted{};
+  StopPhase stop_phase = StopPhase::kRunning;
 };
 
 // What a member asks its leader for when it lacks entries that the leader's log no longer has.

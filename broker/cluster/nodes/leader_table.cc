@@ -11,15 +11,15 @@ namespace {
 // A topic's groups have consecutive ids, so a change of the metadata affects few ranges.
 constexpr uint64_t kGroupsPerRange = 128;
 
-RaftGroupId RangeOf(RaftGroupId group) {
-  return RaftGroupId(group.value() - group.value() % kGroupsPerRange);
-}
-
 bool Newer(const LeaderState& a, const LeaderState& b) {
   return std::tie(a.term, a.isr_version) > std::tie(b.term, b.isr_version);
 }
 
 }  // namespace
+
+RaftGroupId LeaderTable::RangeOf(RaftGroupId group) {
+  return RaftGroupId(group.value() - group.value() % kGroupsPerRange);
+}
 
 bool LeaderTable::Merge(const LeaderState& state) {
   MutexLock lock(mutex_);

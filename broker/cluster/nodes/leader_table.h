@@ -56,6 +56,8 @@ class LeaderTable {
   // The two halves of a full exchange about `node`: the request, and the response to it.
   RangeHashes RangesOf(NodeId node) const;
   FullState FullStateOf(NodeId node, const RangeHashes& known) const;
+  // The range that has `group`, as RangeHashes and FullState::omitted name it.
+  static RaftGroupId RangeOf(RaftGroupId group);
   // At most `count` states, in the order of their groups from `first` on.
   std::vector<LeaderState> StatesFrom(RaftGroupId first, size_t count) const;
 

@@ -299,7 +299,8 @@ void NodeManager::Beat() {
   Heartbeat heartbeat{.digests = options_.leaders.DigestsOf(options_.self.node),
                       .uptime = options_.clock.Mono() - started_at_,
                       .condition = options_.condition(),
-                      .has_slow_writes = options_.has_slow_writes()};
+                      .has_slow_writes = options_.has_slow_writes(),
+                      .stop_phase = options_.stop_phase()};
   for (const auto& [node, peer] : peers_) {
     heartbeat.unheard = liveness_.Beat(node);
     control_->SendHeartbeat(node, heartbeat);
@@ -525,6 +526,7 @@ void NodeManager::OnLeaderStates(NodeId from, std::vector<LeaderState> states) {
 
 FullState NodeManager::OnFullStateAsked(const RangeHashes& known) {
   FullState state = options_.leaders.FullStateOf(options_.self.node, known);
+  state.stop_phase = options_.stop_phase();
   auto controller = peers_.find(options_.leaders.Get(kMetadataGroup).leader);
   if (controller != peers_.end()) state.controller = controller->second.dialled;
   return state;

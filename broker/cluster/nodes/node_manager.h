@@ -82,6 +82,7 @@ class NodeManager final : public PeerEvents {
     std::function<bool()> has_slow_writes = [] { return false; };
     std::function<void(NodeId from, const Heartbeat&)> on_heartbeat = [](NodeId, const Heartbeat&) {
     };
+    std::function<StopPhase()> stop_phase = [] { return StopPhase::kRunning; };
   };
 
   explicit NodeManager(Options options);

@@ -82,9 +82,9 @@ constexpr std::array kBrokerOptions = {
                  "PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT,SASL_SSL:SASL_SSL",
                  "The security protocol of each listener name: PLAINTEXT, SSL, SASL_PLAINTEXT or "
                  "SASL_SSL. The name of garam.http.listener is GARAM_HTTP"},
-    ConfigOption{
-        "garam.http.listener", kString, nullptr,
-        "The host:port that serves /metrics, /health, /ready and the console; default: none"},
+    ConfigOption{"garam.http.listener", kString, nullptr,
+                 "The host:port that serves /metrics, /health, /ready, /serving and the console; "
+                 "default: none"},
     ConfigOption{.name = "garam.console.mode",
                  .fallback = "off",
                  .doc = "What the web console at garam.http.listener offers: off, metadata (no "
@@ -344,6 +344,10 @@ constexpr std::array kBrokerOptions = {
                  "The maximum time for transferring leadership during a graceful shutdown; the "
                  "rest of the shutdown takes at most four more seconds",
                  0, 600000},
+    ConfigOption{"garam.shutdown.wait.ms", kLong, "0",
+                 "How long a broker keeps serving after SIGTERM, until it can stop without making "
+                 "a partition unwritable; 0: it does not wait; -1: no limit",
+                 -1},
     ConfigOption{"garam.scrub.mb.per.second", kInt, "4",
                  "The rate at which logs are read to detect corruption, in MiB/s across all "
                  "partitions; 0: disabled",

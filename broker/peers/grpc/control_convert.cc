@@ -101,6 +101,10 @@ std::optional<NodeCondition> ConditionIn(const control::Heartbeat& heartbeat) {
   return to;
 }
 
+StopPhase StopPhaseOf(uint32_t number) {
+  return static_cast<StopPhase>(std::min(number, static_cast<uint32_t>(StopPhase::kStopping)));
+}
+
 }  // namespace
 
 void ToProto(const Heartbeat& from, control::Heartbeat& to) {
@@ -113,6 +117,7 @@ void ToProto(const Heartbeat& from, control::Heartbeat& to) {
   to.set_leaderless_hash(from.digests.leaderless_hash);
   to.set_unheard(from.unheard);
   to.set_has_slow_writes(from.has_slow_writes);
+  to.set_stop_phase(static_cast<uint32_t>(from.stop_phase));
   to.set_uptime_ms(static_cast<uint64_t>(std::chrono::duration_cast<Millis>(from.uptime).count()));
 }
 
@@ -122,7 +127,8 @@ Heartbeat FromProto(const control::Heartbeat& from) {
           from.unheard(),
           BoundedMillis(static_cast<int64_t>(from.uptime_ms())),
           ConditionIn(from),
-          from.has_slow_writes()};
+          from.has_slow_writes(),
+          StopPhaseOf(from.stop_phase())};
 }
 
 void ToProto(const LeaderState& from, control::LeaderState& to) {
@@ -173,6 +179,7 @@ void ToProto(const FullState& from, control::FullStateReply& to) {
   for (RaftGroupId group : from.failed) to.add_failed(group.value());
   for (const LeaderlessReplica& replica : from.leaderless) ToProto(replica, *to.add_leaderless());
   for (RaftGroupId range : from.omitted) to.add_omitted(range.value());
+  to.set_stop_phase(static_cast<uint32_t>(from.stop_phase));
   if (!from.controller) return;
   to.mutable_controller()->set_node(from.controller->node.value());
   to.mutable_controller()->set_host(from.controller->host);
@@ -181,6 +188,7 @@ void ToProto(const FullState& from, control::FullStateReply& to) {
 
 FullState FromProto(const control::FullStateReply& from) {
   FullState to;
+  to.stop_phase = StopPhaseOf(from.stop_phase());
   to.led.reserve(static_cast<size_t>(from.led_size()));
   for (const auto& state : from.led()) to.led.push_back(FromProto(state));
   for (uint64_t group : from.failed()) to.failed.push_back(RaftGroupId(group));

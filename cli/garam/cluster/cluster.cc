@@ -6,6 +6,7 @@
 #include <boost/json/array.hpp>
 #include <map>
 
+#include "cli/garam/cluster/can_stop.h"
 #include "cli/garam/cluster/cluster_moves.h"
 #include "cli/garam/cluster/controller.h"
 #include "cli/garam/cluster/recover.h"
@@ -127,6 +128,15 @@ constexpr Option kReassignOptions[] = {
     kDryRun,
     kNoWait,
 };
+constexpr Option kCanStopOptions[] = {
+    {.name = "wait",
+     .help = "Wait up to this long until the broker can stop.",
+     .type = Type::kInteger,
+     .value = "SECONDS",
+     .letter = 'w'},
+    {.name = "allow-unprotected",
+     .help = "Ignore partitions that never tolerate the stop, such as those with one replica."},
+};
 constexpr Option kRecoverOptions[] = {
     {.name = "lost",
      .help = "The brokers and dedicated controllers whose data is gone for good.",
@@ -149,6 +159,16 @@ std::span<const Action> ClusterActions() {
        .summary = "List the brokers with their leader and replica counts.",
        .examples = "garam cluster brokers",
        .run = Brokers},
+      {.name = "can-stop",
+       .words = "BROKER",
+       .summary = "Exit with 0 only if a broker can stop without making a partition unwritable.",
+       .examples = "garam cluster can-stop 2\ngaram cluster can-stop 2 --wait 600",
+       .options = kCanStopOptions,
+       .run = CanStopBroker,
+       .details =
+           "Each partition of the broker must keep a majority and min.insync.replicas, and the\n"
+           "cluster metadata a majority of its voters. The result reserves nothing, so stop one\n"
+           "broker at a time, or set garam.shutdown.wait.ms on the brokers."},
       {.name = "drain",
        .words = "BROKER",
        .summary = "Move all replicas off a broker.",

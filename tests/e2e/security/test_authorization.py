@@ -220,6 +220,7 @@ GARAM_CASES = [
     Case("DescribeEvents of a group", 0, [group("Describe")], group_id=NAME),
     Case("DescribeShareWindows", 0, [group("Describe"), topic("Describe")],
          group_id=NAME, partitions=[{"topic_id": TOPIC_ID}]),
+    Case("CheckBrokerStop", 0, [cluster("Describe")], broker_id=1),
 ]
 NAMED_CASES = {f"case-{number}": case for number, case in enumerate(CASES + ([] if IS_KAFKA else GARAM_CASES))}
 

@@ -313,6 +313,12 @@ class FakeBroker final : public Broker {
     if (!holds_ping) return std::move(done)();
     held_ping = std::move(done);
   }
+  void CheckStop(NodeId node, size_t /*shard*/, StopDone done) override {
+    checked_stop = node;
+    std::move(done)(stop_verdict);
+  }
+  NodeId checked_stop = kNoNode;
+  absl::StatusOr<StopVerdict> stop_verdict = StopVerdict();
   bool holds_ping = false;
   Task held_ping;
   bool cut_off = false;

@@ -55,6 +55,8 @@ class FakeBroker final : public Broker {
   ReplicaView replica_view() const override { return {}; }
   void RequestUncleanElections(std::vector<RaftGroupId>) override {}
   void JoinTransaction(TransactionJoin, MonoTime, size_t, EachDone) override {}
+  std::string catch_up_problem() const override { return catch_up_problem_; }
+  void CheckStop(NodeId, size_t, StopDone done) override { std::move(done)(verdict_); }
   // Drains ask for nothing else.
   void CallController(ControllerRequest request, MonoTime, size_t, ControllerDone done) override {
     const std::vector<MoveSpec>& moves = std::get<MoveReplicas>(request).moves;
@@ -73,6 +75,8 @@ class FakeBroker final : public Broker {
   std::vector<PartitionState> states_;
   std::vector<MoveSpec> moved_;
   absl::Status taken_;  // What the controller says of each move.
+  std::string catch_up_problem_;
+  absl::StatusOr<StopVerdict> verdict_ = StopVerdict();
 };
 
 class AdminRoutesTest : public ClusterFixture {
@@ -137,6 +141,45 @@ TEST_F(AdminRoutesTest, WithoutAControllerABrokerIsNotReady) {
   JoinCluster();
   broker_.controller_ = kNoNode;
   EXPECT_EQ(Get("/ready").status, 503u);
+}
+
+TEST_F(AdminRoutesTest, ServingNeedsNoControllerButReplicasThatHaveCaughtUp) {
+  EXPECT_EQ(Get("/serving").status, 503u);
+  JoinCluster();
+  broker_.catch_up_problem_ = "behind";
+  EXPECT_EQ(Get("/ready").status, 200u);
+  EXPECT_EQ(Get("/serving").status, 503u);
+  EXPECT_EQ(Get("/serving").body, "behind\n");
+  broker_.catch_up_problem_.clear();
+  broker_.controller_ = kNoNode;
+  EXPECT_EQ(Get("/serving").status, 200u);
+}
+
+TEST_F(AdminRoutesTest, TheStatusOfCanStopIsYesNoOrUnknown) {
+  const std::string path = "/admin/brokers/2/can-stop";
+  const std::string allowing = path + "?allow_unprotected=true";
+  EXPECT_EQ(Get(path).status, 200u);
+  broker_.verdict_->unprotected = {4, {{"t", 3, "it has only one replica"}}};
+  broker_.verdict_->waiting = {NodeId(1)};
+  EXPECT_EQ(Get(path).status, 409u);
+  EXPECT_EQ(Get(path).body,
+            R"({"broker":2,"can_stop":false,"unknown":null,"blocking":{"count":0,"examples":[]},)"
+            R"("unprotected":{"count":4,"examples":["t-3: it has only one replica"]},)"
+            R"("waiting_brokers":[1]})"
+            "\n");
+  EXPECT_EQ(Get(allowing).status, 200u);
+  broker_.verdict_->unknown = "no controller responds";
+  EXPECT_EQ(Get(allowing).status, 503u);
+  broker_.verdict_->blocking = {1, {{"t", 0, "broker 3 is down"}}};
+  EXPECT_EQ(Get(allowing).status, 409u);
+}
+
+TEST_F(AdminRoutesTest, CanStopRejectsOtherParametersMethodsAndBrokers) {
+  EXPECT_EQ(Get("/admin/brokers/2/can-stop?wait=5").status, 400u);
+  EXPECT_EQ(Post("/admin/brokers/2/can-stop").status, 405u);
+  EXPECT_EQ(Post("/admin/brokers/2/can-stop/drain").status, 404u);
+  broker_.verdict_ = MakeError(Errc::kBrokerIdNotRegistered, "not registered");
+  EXPECT_EQ(Get("/admin/brokers/9/can-stop").status, 404u);
 }
 
 TEST_F(AdminRoutesTest, ADrainMovesWhatTheBrokerHasAndItsProgressShows) {
@@ -214,7 +257,7 @@ TEST_F(AdminRoutesTest, WithoutAnAclEveryRouteButTheHealthChecksIsDenied) {
     if (Get(path).status != 403) open.push_back(path);
     EXPECT_EQ(Post(path).status, route.is_prefix ? 403u : 405u) << path;
   }
-  EXPECT_THAT(open, testing::UnorderedElementsAre("/health", "/ready"));
+  EXPECT_THAT(open, testing::UnorderedElementsAre("/health", "/ready", "/serving"));
 }
 
 TEST_F(AdminRoutesTest, DescribeOpensEveryRouteButADrainNeedsAlter) {

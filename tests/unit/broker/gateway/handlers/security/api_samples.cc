@@ -9,6 +9,7 @@
 #include "proto/kafka/alter_replica_log_dirs.h"
 #include "proto/kafka/alter_user_scram_credentials.h"
 #include "proto/kafka/api_versions.h"
+#include "proto/kafka/check_broker_stop.h"
 #include "proto/kafka/create_acls.h"
 #include "proto/kafka/create_delegation_token.h"
 #include "proto/kafka/create_partitions.h"
@@ -312,6 +313,7 @@ void AddSecuritySamples(ApiSampleList& list) {
     m.user = "bob";
     m.host = std::nullopt;
   });
+  list.Add<GARAM_MESSAGES(CheckBrokerStop)>(kClusterDenied, kDefaultFields);
   list.Add<GARAM_MESSAGES(DescribeEvents)>(kClusterDenied, kDefaultFields);
   list.Add<GARAM_MESSAGES(DescribeEvents)>(
       kGroupDenied, [](auto& m, const SampleInput& in) { m.group_id = in.group; });

@@ -1,0 +1,153 @@
+#include "broker/cluster/stop/stop_decision.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "coordinator/metadata/image/partition_state.h"
+
+namespace garam {
+namespace {
+
+// A voter that lacks no more entries than this stores the next one without a noticeable delay.
+constexpr int64_t kVoterLagMax = 64;
+
+bool HasNode(const std::vector<ReplicaImage>& members, NodeId node) {
+  return std::ranges::count(members, node, &ReplicaImage::node) > 0;
+}
+
+// A witness is one more voter beside an even number of replicas, so it does not raise the majority.
+bool AcceptsWrites(size_t replicas, size_t in_sync, bool has_witness, size_t min_isr) {
+  const size_t votes = in_sync + (has_witness && replicas % 2 == 0 ? 1 : 0);
+  return votes > replicas / 2 && in_sync >= std::min(min_isr, replicas);
+}
+
+void AddObstacle(StopObstacles& obstacles, const std::string& topic, int32_t index,
+                 std::string reason) {
+  if (++obstacles.count > StopObstacles::kExamplesMax) return;
+  obstacles.examples.push_back({topic, index, std::move(reason)});
+}
+
+}  // namespace
+
+void StopDecision::AddMetadata(const std::vector<FormationVoter>& voters,
+                               const QuorumState& quorum) {
+  PartitionImage members;
+  std::vector<NodeId> current;
+  for (const QuorumMember& member : quorum.members) {
+    if (!member.votes) continue;
+    members.replicas.push_back({member.node, member.incarnation});
+    if (member.last_index > LogIndex(0) && member.last_index + kVoterLagMax >= quorum.commit) {
+      current.push_back(member.node);
+    }
+  }
+  for (const FormationVoter& voter : voters) {
+    members.target.push_back({voter.node, voter.incarnation});
+  }
+  const Group group{members, 1, current};
+  if (!TakesPart(group)) return;
+  if (!WhyUnprotected(group).empty()) {
+    const bool is_single = members.destination().size() == 1;
+    AddObstacle(verdict_.unprotected, "", 0,
+                is_single ? "it has only one voter" : "it has only two voters");
+  } else if (std::string reason = WhyBlocked(group); !reason.empty()) {
+    AddObstacle(verdict_.blocking, "", 0, std::move(reason));
+  }
+}
+
+void StopDecision::AddPartition(const std::string& topic, int32_t index,
+                                const PartitionImage& partition, size_t min_isr,
+                                const LeaderState& state) {
+  const Group group{partition, min_isr, state.isr};
+  if (!TakesPart(group)) return;
+  if (std::string never = WhyUnprotected(group); !never.empty()) {
+    AddObstacle(verdict_.unprotected, topic, index, std::move(never));
+  } else if (state.leader == kNoNode) {
+    AddObstacle(verdict_.blocking, topic, index, "it has no leader");
+  } else if (state.isr_version == 0) {
+    verdict_.unknown = "a new leader has not reported its in-sync replicas yet";
+  } else if (std::string reason = WhyBlocked(group); !reason.empty()) {
+    AddObstacle(verdict_.blocking, topic, index, std::move(reason));
+  }
+}
+
+bool StopDecision::TakesPart(const Group& group) const {
+  const PartitionImage& members = group.members;
+  return HasNode(members.replicas, stopping_) || HasNode(members.target, stopping_) ||
+         (members.witness && members.witness->node == stopping_) ||
+         (HasNode(members.leaving, stopping_) && std::ranges::count(group.isr, stopping_) > 0);
+}
+
+// A move in progress may end this state, so only its target counts.
+std::string StopDecision::WhyUnprotected(const Group& group) const {
+  const std::vector<ReplicaImage>& replicas = group.members.destination();
+  const size_t count = replicas.size();
+  if (!HasNode(replicas, stopping_) ||
+      AcceptsWrites(count, count - 1, group.members.witness.has_value(), group.min_isr)) {
+    return "";
+  }
+  if (count == 1) return "it has only one replica";
+  if (group.min_isr < count) return "it has two replicas and no witness";
+  return absl::StrCat("min.insync.replicas needs all of its ", count, " replicas");
+}
+
+// A move can enter its joint configuration at any moment, so both sets of voters must suffice.
+std::string StopDecision::WhyBlocked(const Group& group) const {
+  const PartitionImage& members = group.members;
+  for (const NodeId node : group.isr) {
+    // The Raft group still follows an abandoned target.
+    if (!HasNode(members.replicas, node) && !HasNode(members.target, node)) {
+      return "its replicas are changing";
+    }
+  }
+  // The metadata names only the witness of the target.
+  const bool keeps_witness =
+      !IsBeingReassigned(members) && members.destination().size() == members.replicas.size();
+  std::string reason = WhyTooFew(group, members.replicas, keeps_witness && members.witness);
+  if (!reason.empty() || members.target.empty()) return reason;
+  return WhyTooFew(group, members.target, members.witness.has_value());
+}
+
+std::string StopDecision::WhyTooFew(const Group& group, const std::vector<ReplicaImage>& voters,
+                                    bool has_witness) const {
+  NodeId missing = kNoNode;
+  const char* why_missing = nullptr;
+  const auto counts = [&](const ReplicaImage& member, bool is_behind) {
+    if (member.node == stopping_) return false;
+    const char* const why = WhyNotCounted(member, is_behind);
+    if (why != nullptr && why_missing == nullptr) {
+      missing = member.node;
+      why_missing = why;
+    }
+    return why == nullptr;
+  };
+  size_t in_sync = 0;
+  for (const ReplicaImage& voter : voters) {
+    // A new replica becomes a voter only when it has caught up.
+    const bool is_new = std::ranges::count(group.members.replicas, voter) == 0;
+    if (counts(voter, !is_new && std::ranges::count(group.isr, voter.node) == 0)) ++in_sync;
+  }
+  const bool witness_votes = has_witness && counts(*group.members.witness, false);
+  if (AcceptsWrites(voters.size(), in_sync, witness_votes, group.min_isr)) return "";
+  if (why_missing != nullptr) return Describe(missing, why_missing);
+  return Describe(stopping_, "is needed until the reassignment has finished");
+}
+
+// Null if the member can vote and store new entries.
+const char* StopDecision::WhyNotCounted(const ReplicaImage& member, bool is_behind) const {
+  const auto found = nodes_.find(member.node);
+  const Node node = found == nodes_.end() ? Node() : found->second;
+  if (node.state == NodeState::kDown) return "is down";
+  if (node.state == NodeState::kStopping) return "is stopping";
+  if (node.state == NodeState::kHung) return "has a hung disk";
+  if (node.incarnation != member.incarnation) return "is still copying it";
+  if (is_behind) return "is not in sync";
+  return node.state == NodeState::kJustStarted ? "has just started" : nullptr;
+}
+
+std::string StopDecision::Describe(NodeId node, const char* condition) const {
+  const auto found = nodes_.find(node);
+  const bool is_controller = found != nodes_.end() && found->second.is_controller;
+  return absl::StrCat(is_controller ? "controller " : "broker ", node.value(), " ", condition);
+}
+
+}  // namespace garam
