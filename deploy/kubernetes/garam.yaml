@@ -1,4 +1,4 @@
-# Three brokers: kafka:9092 for the pods of the cluster. See docs/containers.md.
+# Three brokers: kafka:9092 for the pods of the cluster. See docs/kubernetes.md#without-helm.
 #
 #   kubectl apply --filename deploy/kubernetes/garam.yaml
 #
@@ -21,7 +21,7 @@ metadata:
   labels: {app: garam}
 spec:
   clusterIP: None
-  publishNotReadyAddresses: true  # Brokers must find each other before they become ready.
+  publishNotReadyAddresses: true  # Brokers must find each other before they are ready, and while they wait to stop.
   selector: {app: garam}
   ports:
   - {name: kafka, port: 9092}
@@ -54,8 +54,10 @@ spec:
       labels: {app: garam}
       annotations: {prometheus.io/scrape: "true", prometheus.io/port: "9644"}
     spec:
-      # Time for all replicas to catch up (preStop), and then for this broker to transfer leadership.
-      terminationGracePeriodSeconds: 90
+      # A year: after SIGTERM, a broker keeps serving until the other brokers can do without it.
+      terminationGracePeriodSeconds: 31536000
+      # The first process of a PID namespace ignores a SIGTERM that arrives before it has a handler.
+      shareProcessNamespace: true
       securityContext:
         runAsNonRoot: true
         runAsUser: 1000
@@ -101,6 +103,8 @@ spec:
           value: ":9644"
         - name: KAFKA_GARAM_SHUTDOWN_MAX_MS
           value: "20000"
+        - name: KAFKA_GARAM_SHUTDOWN_WAIT_MS
+          value: "-1"
         resources:
           requests: {cpu: 250m, memory: 512Mi}
           limits: {memory: 1Gi}
@@ -109,20 +113,20 @@ spec:
           readOnlyRootFilesystem: true
           capabilities: {drop: [ALL]}
         startupProbe:
-          exec: {command: [/usr/lib/garam/health, health]}
+          httpGet: {path: /health, port: metrics}
           periodSeconds: 2
-          failureThreshold: 150
+          timeoutSeconds: 2
+          failureThreshold: 900
+          terminationGracePeriodSeconds: 10
         livenessProbe:
-          exec: {command: [/usr/lib/garam/health, health]}
+          httpGet: {path: /health, port: metrics}
           periodSeconds: 10
           timeoutSeconds: 5
+          terminationGracePeriodSeconds: 10
         readinessProbe:
-          exec: {command: [/usr/lib/garam/health, ready]}
-          periodSeconds: 5
+          httpGet: {path: /serving, port: metrics}
+          periodSeconds: 2
           timeoutSeconds: 5
-        lifecycle:
-          preStop:
-            exec: {command: [/usr/lib/garam/await-replicas, "60"]}
         volumeMounts:
         - {name: data, mountPath: /var/lib/kafka/data}
   volumeClaimTemplates:

@@ -1,4 +1,7 @@
-"""Validates deploy/kubernetes against the Kubernetes schema, and runs its pods as containers."""
+"""Validates deploy/kubernetes against the Kubernetes schema, and runs its pods as containers.
+
+tests/kubernetes/ runs it on Kubernetes.
+"""
 import pathlib
 import typing
 
@@ -36,6 +39,12 @@ def environment(container: dict[str, typing.Any], pod: str) -> dict[str, str]:
     return resolved
 
 
+def await_probes(engine: Engine, pod: str, container: dict[str, typing.Any]) -> None:
+    for probe in ("startupProbe", "livenessProbe", "readinessProbe"):
+        command = ("docker", "exec", pod, "/usr/lib/garam/health", container[probe]["httpGet"]["path"][1:])
+        eventually(lambda command=command: engine.run(*command, check=False).returncode == 0, what=probe)
+
+
 def test_the_pods_form_a_cluster_and_wait_for_replicas_before_stopping(engine: Engine) -> None:
     (workload,) = (each for each in resources() if each["kind"] == "StatefulSet")
     (container,) = workload["spec"]["template"]["spec"]["containers"]
@@ -49,8 +58,7 @@ def test_the_pods_form_a_cluster_and_wait_for_replicas_before_stopping(engine: E
                       "--read-only", "--cap-drop", "ALL", *variables, container["image"])
     for pod in pods:
         wait_healthy(engine, pod)
-        for probe in ("startupProbe", "livenessProbe", "readinessProbe"):
-            engine.docker("exec", pod, *container[probe]["exec"]["command"])
+        await_probes(engine, pod, container)
 
     topics = ("exec", pods[0], "kafka-topics", "--bootstrap-server", f"{pods[1]}.{service}:9092")
     engine.docker(*topics, "--create", "--topic", "orders", "--replication-factor", len(pods))
@@ -59,8 +67,14 @@ def test_the_pods_form_a_cluster_and_wait_for_replicas_before_stopping(engine: E
     port = workload["spec"]["template"]["metadata"]["annotations"]["prometheus.io/port"]
     assert "garam_build_info" in engine.docker("exec", "--interactive", pods[0], "nc", f"{pods[1]}.{service}", port,
                                                text="GET /metrics HTTP/1.0\r\n\r\n")
-    before_stop = ("exec", pods[0], *container["lifecycle"]["preStop"]["exec"]["command"])
-    assert engine.docker(*before_stop) == "", "all are in sync"
+    await_replicas = ("exec", pods[0], "/usr/lib/garam/await-replicas")  # The released manifests call it.
+    assert engine.docker(*await_replicas, 60) == "", "all are in sync"
     engine.docker("kill", pods[2])
     eventually(lambda: engine.docker(*topics, "--describe", "--under-replicated-partitions"), what="under-replication")
-    assert "still under-replicated" in engine.docker(*before_stop[:-1], 1)
+    assert "still under-replicated" in engine.docker(*await_replicas, 1)
+
+    engine.docker("kill", "--signal", "TERM", pods[1])
+    engine.docker(*topics, "--create", "--topic", "needs-a-majority", "--replication-factor", 1)
+    assert engine.docker("inspect", "--format", "{{.State.Running}}", pods[1]) == "true"
+    engine.docker("start", pods[2])
+    assert engine.docker("wait", pods[1]) == "0"

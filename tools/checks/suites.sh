@@ -228,6 +228,62 @@ cmd_extended() {
   finish_stages
 }
 
+# --- Kubernetes -------------------------------------------------------------------------------
+
+KUBERNETES_PROGRAMS=(etcd helm kube-apiserver kube-controller-manager kube-proxy kube-scheduler kubectl kubelet)
+# The release whose manifest and image tests/kubernetes/test_manifest.py upgrades.
+KUBERNETES_UPGRADE_FROM=72d49aba
+
+# Puts Kubernetes and Helm on the PATH, unless they are there. If it fails, OBSTACLE is the reason.
+need_kubernetes() {
+  local entry
+  OBSTACLE="needs root, and namespaces"
+  ((EUID == 0)) && unshare --net --mount --pid --fork true || return
+  ! hash "${KUBERNETES_PROGRAMS[@]}" 2>/dev/null || return 0
+  entry="$CACHE/kubernetes-$(sha256sum <<<"${KUBERNETES_CONDA_PACKAGES[*]}" | cut -c1-16)"
+  if [[ ! -e "$entry/complete" ]]; then
+    OBSTACLE="needs micromamba, or these on the PATH: ${KUBERNETES_PROGRAMS[*]}"
+    command -v micromamba >/dev/null || return
+    OBSTACLE="micromamba could not install ${KUBERNETES_CONDA_PACKAGES[*]}"
+    say "installing Kubernetes and Helm into $entry"
+    mkdir -p "$CACHE"
+    flock "$entry.lock" micromamba create --quiet --yes --prefix "$entry" --override-channels --channel conda-forge \
+      "${KUBERNETES_CONDA_PACKAGES[@]}" || return
+    touch "$entry/complete"
+  fi
+  PATH="$entry/bin:$PATH"
+}
+
+# on_kubernetes COMMAND…: the image `garam` has the package of this tree, unless GARAM_PACKAGE names another.
+on_kubernetes() {
+  local released="build/released/$KUBERNETES_UPGRADE_FROM"
+  need_commands "${CONTAINER_COMMANDS[@]}" "${KUBERNETES_COMMANDS[@]}"
+  need_packages "${KUBERNETES_PACKAGES[@]}"
+  [[ -n "${GARAM_PACKAGE:-}" ]] || cmd_package
+  package_released "$KUBERNETES_UPGRADE_FROM"
+  PATH="$ROOT/build/release/bin:$PATH" "$VENV/bin/python" tests/kubernetes/main.py \
+    --image garam . "${GARAM_PACKAGE:-$(echo build/package/*.deb)}" \
+    --image "garam:$KUBERNETES_UPGRADE_FROM" "$released" "$released"/build/package/*.deb -- "$@"
+}
+
+kubernetes_tests() {
+  compile release packaged nemesis_clients
+  GARAM_E2E_PATIENCE="${GARAM_E2E_PATIENCE:-4}" on_kubernetes "$VENV/bin/python" -m pytest tests/kubernetes -q \
+    --durations=5 --numprocesses 2 --dist loadfile "$@"
+}
+
+cmd_kubernetes() {
+  need_kubernetes || die "Kubernetes cannot run here: $OBSTACLE"
+  need_extended_packages
+  if [[ "${1:-}" == test ]]; then kubernetes_tests "${@:2}"; else on_kubernetes "${@:-bash}"; fi
+}
+
+kubernetes_stage() {
+  local name="Helm chart and manifest, on Kubernetes"
+  is_wanted "$name" || return 0
+  if need_kubernetes; then stage "$name" kubernetes_tests; else skipped_stage "$name" "$OBSTACLE"; fi
+}
+
 # --- soak -------------------------------------------------------------------------------------
 
 # Sanitized brokers need more CPU, so fewer files run at once.
@@ -282,6 +338,19 @@ build_released() {
   mkdir -p "$tree"
   git archive "$1" | tar -x -C "$tree"
   (cd "$tree" && cmake --preset release >/dev/null && ninja -C build/release -j "$(jobs)" garamd)
+}
+
+# package_released COMMIT: builds the Debian package of that release, once, in its build/package.
+package_released() {
+  local tree="$ROOT/build/released/$1"
+  ! compgen -G "$tree/build/package/*.deb" >/dev/null || return 0
+  (
+    unset "GARAMD_$1"
+    build_released "$1"
+  )
+  need_packages "${PACKAGE_PACKAGES[@]}"
+  ninja -C "$tree/build/release" -j "$(jobs)" packaged
+  cpack --config "$tree/build/release/CPackConfig.cmake" -B "$tree/build/package"
 }
 
 # tests/stored/ has a directory for each release.
@@ -354,6 +423,7 @@ cmd_soak() {
   stage "end-to-end tests, long" run_pytest tests/e2e
   stage "end-to-end tests with four shards" four_shard_end_to_end_tests
   stage "package and image, in containers" container_tests
+  kubernetes_stage
   stage "upgrade of each release, and back" upgrade_from_releases
   stage "nemesis, ten minutes" nemesis_run --minutes 10
   stage "nemesis, 300 sequences of operator actions" nemesis_run operations --seed 1 --sequences 300 --jobs 8

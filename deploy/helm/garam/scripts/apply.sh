@@ -1,0 +1,62 @@
+# shellcheck shell=bash
+# shellcheck disable=SC2153  # The variables in upper case come from templates/_files.tpl.
+# Runs after an installation, an upgrade or a rollback: applies the users, completes scaling, and applies the topics.
+# Every step can be repeated.
+# shellcheck source=deploy/helm/garam/scripts/common.sh
+source /chart/common.sh
+# shellcheck source=deploy/helm/garam/scripts/users.sh
+source /chart/users.sh
+# shellcheck source=deploy/helm/garam/scripts/topics.sh
+source /chart/topics.sh
+# shellcheck source=/dev/null
+source /chart/declared.sh
+
+RECORD=namespaces/$NAMESPACE/configmaps/$NAME-applied
+AWAIT_SECONDS=1800
+
+# applied KEY: prints the words that an earlier Job has recorded. They are joined by commas, so that YAML does not fold them.
+applied() { kubernetes GET "$RECORD" | field data "$1" | tr ",'" '  '; }
+
+# record KEY WORDS
+record() { kubernetes PATCH "$RECORD" "{\"data\": {\"$1\": \"${2// /,}\"}}" >/dev/null; }
+
+# await_brokers COUNT: waits until so many of the release's brokers are running.
+await_brokers() {
+  local running deadline=$((SECONDS + AWAIT_SECONDS)) said=
+  until running=$(brokers "id < $REPLICAS && up") && (($(wc --words <<<"${running//,/ }") >= $1)); do
+    [[ $said == "[$running]" ]] || say "Waiting for $1 of the brokers to run; running: ${running:-none}."
+    said="[$running]"
+    ((SECONDS < deadline)) || refuse "the brokers have not started: see 'kubectl describe pods' and their logs"
+    sleep 1
+  done
+}
+
+remove_brokers() {
+  local leaving id
+  leaving=$(brokers "id >= $REPLICAS")
+  [[ -n $leaving ]] || return 0
+  # A topic that was created after prepare.sh may have replicas on them.
+  garam cluster drain "$leaving"
+  for id in ${leaving//,/ }; do
+    kafka-cluster unregister --bootstrap-server "$GARAM_BROKERS" --command-config "$GARAM_COMMAND_CONFIG" --id "$id"
+  done
+}
+
+use_new_brokers() {
+  local before
+  before=$(applied brokers)
+  if [[ $REBALANCE == true ]] && ((REPLICAS > ${before:-0})); then
+    garam cluster reassign --to "$(seq --separator , 0 $((REPLICAS - 1)))"
+  fi
+  record brokers "$REPLICAS"
+}
+
+log_in
+# Users come first, so that a broker that is down does not delay the removal of a right.
+await_brokers $((REPLICAS / 2 + 1))
+[[ $PROTOCOL != SASL_* ]] || apply_users
+await_brokers "$REPLICAS"
+remove_brokers
+use_new_brokers
+apply_topics
+say "The values are applied."

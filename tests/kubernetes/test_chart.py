@@ -1,0 +1,162 @@
+"""What the chart renders and refuses. These tests need only Helm."""
+import json
+import pathlib
+import re
+import subprocess
+
+import kubernetes_validate
+import pytest
+import yaml
+
+from namespace import Resource, run
+from release import CHART, OPEN
+from support.paths import ROOT
+
+OLDEST = "1.28"
+ODD_TEXT = "it's \"$(id)\" `id` \\ {{ .Release.Name }} 한\nlisteners=X"
+PEERS = [{"podSelector": {"matchLabels": {"app": "shop"}}}]
+EVERYTHING = {
+    "fullnameOverride": "kafka",
+    "image": {"repository": "example.com/garam", "tag": "1", "pullSecrets": ["pull"]},
+    "storage": {"size": "1Ti", "className": "fast"},
+    "config": {"num.partitions": 3},
+    "secretConfig": {"garam.console.bearer.auth.token": {"name": "registry", "key": "token"}},
+    "tls": {"extraNames": ["*.example.com", "192.0.2.1"]},
+    "sasl": {"superUsers": ["root"]},
+    "external": {"type": "LoadBalancer", "host": "kafka-{id}.example.com", "loadBalancerClass": "example.com/lb",
+                 "sourceRanges": ["192.0.2.0/24"], "trafficPolicy": "Local", "annotations": {"dns": "kafka-{id}"}},
+    "racks": {"enabled": True},
+    "spread": {"nodes": "required", "zones": "required"},
+    "console": {"urls": ["https://console.example.com"]},
+    "networkPolicy": {"clients": PEERS, "http": PEERS},
+    "monitoring": {"serviceMonitor": {"enabled": True, "labels": {"release": "metrics"}}, "rules": {"enabled": True},
+                   "dashboards": {"enabled": True}},
+    "topics": [{"name": "orders"}],
+    "users": [{"name": "Shop_App", "existingSecret": "shop"}],
+    "podLabels": {"team": "true"}, "podAnnotations": {"note": ODD_TEXT},
+    "podSecurityContext": {"runAsUser": None, "runAsGroup": None, "fsGroup": None},
+    "nodeSelector": {"disk": "ssd"}, "tolerations": [{"operator": "Exists"}], "priorityClassName": "high",
+    "nodeAffinity": {"preferredDuringSchedulingIgnoredDuringExecution": []},
+    "extraEnv": [{"name": "TZ", "value": "UTC"}],
+    "extraVolumes": [{"name": "more", "emptyDir": {}}], "extraVolumeMounts": [{"name": "more", "mountPath": "/more"}],
+}
+
+
+def template(values: Resource) -> subprocess.CompletedProcess:
+    return run("helm", "template", "garam", CHART, "--namespace=shop", "--values=-", text=json.dumps(values),
+               check=False)
+
+
+def render(values: Resource) -> dict[str, Resource]:
+    """The resources, by KIND/NAME."""
+    ended = template(values)
+    assert ended.returncode == 0, ended.stderr
+    return {f"{each['kind']}/{each['metadata']['name']}": each for each in yaml.safe_load_all(ended.stdout) if each}
+
+
+@pytest.mark.parametrize("values", [{}, OPEN, {"tls": {"enabled": False}}, EVERYTHING],
+                         ids=["defaults", "open", "no-tls", "everything"])
+def test_the_resources_are_valid(values: Resource) -> None:
+    for resource in render(values).values():
+        if not resource["apiVersion"].startswith("monitoring.coreos.com/"):
+            kubernetes_validate.validate(resource, OLDEST, strict=True)
+
+
+def test_a_packaged_chart_includes_the_monitoring_files(tmp_path: pathlib.Path) -> None:
+    run("helm", "lint", "--strict", CHART)
+    run("helm", "package", CHART, "--destination", tmp_path)
+    printed = run("helm", "template", *tmp_path.glob("*.tgz"), "--values=-", text=json.dumps(EVERYTHING)).stdout
+    assert "alert: BrokerAway" in printed and "garam-lag.json" in printed
+
+
+def acl(**fields: object) -> Resource:
+    return {"users": [{"name": "shop", "acls": [{"operations": ["read"], "resources": ["topic:a"], **fields}]}]}
+
+
+MISTAKES = [
+    ({"replica": 5}, "'replica' not allowed"),
+    ({"tls": {"enable": False}}, "'enable' not allowed"),
+    ({"tls": {"enabled": None}}, "missing property 'enabled'"),
+    ({"sasl": {"enabled": "false"}}, "/sasl/enabled"),
+    ({"replicas": 2}, "set 1, or at least 3"),
+    ({"external": {"type": "Nodeport"}}, "'None', 'NodePort', 'LoadBalancer'"),
+    ({"external": {"type": "LoadBalancer", "host": "kafka.example.com"}}, "put {id} in the name"),
+    ({"external": {"type": "NodePort", "sourceRanges": ["192.0.2.0/24"]}}, "need external.type=LoadBalancer"),
+    ({"config": {"advertised.listeners": "A://b:1"}}, "set external instead"),
+    ({"config": {"garam.peer.security": "off"}}, "set tls.enabled and sasl.enabled instead"),
+    ({"config": {"log.retention.ms": 2**63 - 1}}, "write it in quotes"),
+    ({"config": {"num": {"partitions": 3}}}, "write the whole key"),
+    ({"extraEnv": [{"name": "KAFKA_LISTENERS", "value": ""}]}, "use config or secretConfig"),
+    ({"tls": {"enabled": False, "existingSecret": "mine"}}, "need tls.enabled=true"),
+    ({"sasl": {"enabled": False}, "users": [{"name": "shop"}]}, "need sasl.enabled=true"),
+    ({"sasl": {"mechanisms": ["SCRAM-SHA-512"]}}, "add PLAIN"),
+    ({"users": [{"name": "admin"}]}, "choose another name"),
+    ({"users": [{"name": "Shop_App"}]}, "set its existingSecret"),
+    ({"users": [{"name": "shop", "password": "secret"}]}, "'password' not allowed"),
+    (acl(operations=["produce"]), "'producer', 'consumer'"),
+    (acl(resources=["topics:a"]), "/users/0/acls/0/resources/0"),
+    (acl(operations=["producer"], deny=True), "deny write or read"),
+    ({"topics": [{"name": "a", "replicas": 4}]}, "lower its replicas"),
+    ({"topics": [{"name": "a"}, {"name": "a"}]}, "listed twice"),
+    ({"topics": [{"name": "a; id"}]}, "/topics/0/name"),
+    ({"monitoring": {"rules": {"enabled": True}}}, "set monitoring.serviceMonitor.enabled=true"),
+    ({"fullnameOverride": "a" * 41}, "at most 40"),
+]
+
+
+@pytest.mark.parametrize(("values", "message"), MISTAKES, ids=[message for _, message in MISTAKES])
+def test_a_mistake_is_refused(values: Resource, message: str) -> None:
+    ended = template(values)
+    assert ended.returncode != 0 and message in ended.stderr
+
+
+def test_no_password_of_the_reference_is_accepted_in_config() -> None:
+    keys = re.findall(r"^\| `(\S+)` \| password \|", (ROOT / "docs" / "broker-configs.md").read_text(), re.MULTILINE)
+    assert "garam.peer.secret" in keys
+    for key in [*keys, "listener.name.external.ssl.key.password"]:
+        assert re.search("secretConfig|existingSecret", template(OPEN | {"config": {key: "x"}}).stderr), key
+
+
+def test_only_what_brokers_read_restarts_them() -> None:
+    def pod(**values: object) -> Resource:
+        return render({"external": {"type": "NodePort"}} | values)["StatefulSet/garam"]["spec"]["template"]
+
+    first = pod(replicas=1)
+    assert pod(replicas=5, topics=[{"name": "a"}], users=[{"name": "a"}], rebalance=False) == first
+    assert pod(replicas=1, config={"num.partitions": 2}) != first
+
+
+def test_values_stay_text() -> None:
+    settings = {"big": 10_000_000_000, "ratio": 0.25, "off": False, "text": ODD_TEXT}
+    files = render({"config": settings, "topics": [{"name": "a", "config": settings}]})["ConfigMap/garam"]["data"]
+    escaped = ODD_TEXT.replace("\\", "\\\\").replace("\n", "\\n")
+    lines = set(files["server.properties"].split("\n"))
+    assert {"big=10000000000", "ratio=0.25", "off=false", f"text={escaped}"} < lines
+    script = files["declared.sh"] + "apply_topic() { printf '%s\\0' \"${@:4}\"; }; declared_topics"
+    assert run("bash", "-c", script).stdout.split("\0") == [
+        "big=10000000000", "off=false", "ratio=0.25", f"text={ODD_TEXT}", ""]
+
+
+def test_existing_secrets_make_the_rendering_repeatable() -> None:
+    values = {"tls": {"existingSecret": "a"}, "credentials": {"existingSecret": "b"},
+              "users": [{"name": "shop", "existingSecret": "c"}],
+              "monitoring": {"serviceMonitor": {"enabled": True, "existingSecret": "d"}}}
+    assert render(values) == render(values)
+
+
+def test_each_broker_has_its_own_external_service() -> None:
+    ports = render({"external": {"type": "NodePort", "firstNodePort": 31000}})
+    assert ports["Service/garam-2-external"]["spec"]["ports"][0]["nodePort"] == 31002
+    assert "Role/garam" not in ports
+    assert render(EVERYTHING)["Service/kafka-1-external"]["metadata"]["annotations"] == {"dns": "kafka-1"}
+
+
+def test_the_network_policy_admits_only_brokers_to_their_port() -> None:
+    resources = render(EVERYTHING)
+    admitted = {rule["ports"][0]["port"]: rule.get("from")
+                for rule in resources["NetworkPolicy/kafka"]["spec"]["ingress"]}
+    assert admitted[9190] == [{"podSelector": resources["StatefulSet/kafka"]["spec"]["selector"]}]
+    assert (admitted[9644], admitted[9094], admitted[9092][:-1]) == (PEERS, None, PEERS)
+    job_labels = resources["Job/kafka-apply"]["spec"]["template"]["metadata"]["labels"].items()
+    assert admitted[9092][-1]["podSelector"]["matchLabels"].items() <= job_labels
+    assert not admitted[9190][0]["podSelector"]["matchLabels"].items() <= job_labels
