@@ -85,6 +85,12 @@ std::optional<std::string> SchemaIdIn(const RecordFields& record, std::string_vi
   return std::string(*id);
 }
 
+// An upper bound, with the header's name and its two lengths.
+size_t SchemaIdHeaderBytes(const std::optional<std::string>& id) {
+  constexpr size_t kLengthsBytes = 3;
+  return id ? kValueSchemaIdHeader.size() + kLengthsBytes + id->size() : 0;
+}
+
 // Copies keys and values with their schema IDs into the letters, and removes the letters that
 // exceed `bytes_max`.
 void CopySourceRecords(const LetterRequest& request, size_t bytes_max,
@@ -106,21 +112,22 @@ void CopySourceRecords(const LetterRequest& request, size_t bytes_max,
       const Offset offset = header.base_offset() + record.offset_delta;
       if (!advance_to(offset)) return false;
       if (letters[next].offset != offset) return true;
-      copied_bytes += record.key.size() + record.value.value_or("").size();
+      std::optional<std::string> key_schema_id;
+      std::optional<std::string> value_schema_id;
+      if (record.has_key) key_schema_id = SchemaIdIn(record, kKeySchemaIdHeader);
+      if (record.value) value_schema_id = SchemaIdIn(record, kValueSchemaIdHeader);
+      copied_bytes += record.key.size() + record.value.value_or("").size() +
+                      SchemaIdHeaderBytes(key_schema_id) + SchemaIdHeaderBytes(value_schema_id);
       if (next > 0 && copied_bytes + (next + 1) * HeaderBytesOfLetter(request) > bytes_max) {
         letters.resize(next);
         return false;
       }
       DeadLetter& letter = letters[next++];
       letter.has_record = true;
-      if (record.has_key) {
-        letter.key = record.key;
-        letter.key_schema_id = SchemaIdIn(record, kKeySchemaIdHeader);
-      }
-      if (record.value) {
-        letter.value = record.value;
-        letter.value_schema_id = SchemaIdIn(record, kValueSchemaIdHeader);
-      }
+      if (record.has_key) letter.key = record.key;
+      letter.value = record.value;
+      letter.key_schema_id = std::move(key_schema_id);
+      letter.value_schema_id = std::move(value_schema_id);
       letter.source_codec = static_cast<Compression>(header.codec_bits());
       return true;
     };

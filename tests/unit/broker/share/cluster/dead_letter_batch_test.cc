@@ -164,6 +164,20 @@ TEST_F(LetterSchemaIdTest, OnlyACopiedKeyOrValueHasASchemaId) {
   EXPECT_THAT(LetterFor(large, "v", ids_), Not(HasSubstr("schema_id")));
 }
 
+TEST_F(DeadLetterBatchTest, SchemaIdsCountTowardsTheSizeOfABatch) {
+  constexpr size_t kRecords = 500;
+  const std::string id(1024, 'x');
+  const std::vector<HeaderView> headers{{"__value_schema_id", id}};
+  std::string batch(RecordBatchView::kHeaderBytes, '\0');
+  for (size_t i = 0; i < kRecords; ++i) AppendRecord(batch, i, "k", "v", headers);
+  FinishBatch(batch, kRecords, 0);
+  request_.records = SourceRecords{{Bytes::Take(std::move(batch))}, Offset(kRecords)};
+  Wait(0, kRecords - 1);
+  Build();
+  EXPECT_LE(batch_.bytes.size(), kLetterBatchBytes);
+  EXPECT_GT(batch_.bytes.size(), kLetterBatchBytes / 2);
+}
+
 TEST_F(DeadLetterBatchTest, KeepsNullAndEmptyApart) {
   AddSource(0, {{"", ""}, {"v"}, {.key = "k", .tombstone = true}});
   Wait(0, 2);
