@@ -114,6 +114,9 @@ class DeliveryWindow {
   // Releases the records whose locks have expired, and returns their number. With a backoff, it
   // also changes the state to store for the locks that are half over.
   int64_t CheckLocks(const ShareSettings& settings, MonoTime now);
+  // For the end of a leadership: the records whose locks have not expired are no longer stored as
+  // released. Returns whether there were any.
+  bool WithdrawExpiries(MonoTime now);
   // Ends the delays that are due. Returns false, in constant time, if nothing changes.
   bool EndDelays(const ShareSettings& settings, MonoTime now);
   // Archives the available records below the log start offset. A record that a member holds, or

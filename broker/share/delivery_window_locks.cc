@@ -1,5 +1,6 @@
 // The locks of a delivery window (docs/design/share-groups.md#delays-and-failovers).
 #include <algorithm>
+#include <utility>
 
 #include "broker/share/delivery_window.h"
 #include "common/check.h"
@@ -115,6 +116,16 @@ int64_t DeliveryWindow::CheckLocks(const ShareSettings& settings, MonoTime now) 
   }
   Normalize();
   return expired;
+}
+
+bool DeliveryWindow::WithdrawExpiries(MonoTime now) {
+  const uint64_t before = revision_;
+  for (auto& [first, range] : RangesWithLocks()) {
+    if (!range.lock || range.lock->released || range.lock->expires_at <= now) continue;
+    if (std::exchange(range.lock->release_revision, 0) > 0) ++revision_;
+  }
+  Normalize();
+  return revision_ != before;
 }
 
 int64_t DeliveryWindow::MarkStored(uint64_t revision, const ShareSettings& settings, MonoTime now) {

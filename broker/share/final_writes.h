@@ -1,6 +1,6 @@
-// Stores the last states of share partitions that have closed with unstored releases, so that the
-// next leader delays those records. A write is repeated until it succeeds or is fenced. Its memory
-// counts as that of a share partition.
+// Stores the last states of share partitions that have closed with unstored releases or withdrawn
+// expiries, so that the next leader delays the right records. A write is repeated until it succeeds
+// or is fenced. Its memory counts as that of a share partition.
 //
 // Threads:   the shard's.
 // Ownership: a part of ShareShard; `resources` must outlive it.

@@ -81,7 +81,9 @@ void SharePartition::Close(const absl::Status& reason) {
   loader_.Stop();
   std::optional<ShareStateWrite> unstored;
   if (loaded_) {
-    if (loaded_->window.has_unstored_releases()) unstored = loaded_->writer.NextWrite();
+    // Otherwise the next leader would delay the records of a slow member, which have not failed.
+    const bool withdrew = loaded_->window.WithdrawExpiries(context_.now());
+    if (withdrew || loaded_->window.has_unstored_releases()) unstored = loaded_->writer.NextWrite();
     loaded_->dead_letters.Stop();
     loaded_->writer.Stop(reason.ok() ? StateIsFenced() : reason);
   }

@@ -59,7 +59,7 @@ struct AcquireRequest {
 
 class SharePartition {
  public:
-  // Receives the last state if it has releases that are not stored yet.
+  // Receives the last state if the next leader needs it to delay the right records.
   using Closed = std::function<void(std::optional<ShareStateWrite>)>;
 
   SharePartition(ShareContext context, Closed on_closed);

@@ -156,6 +156,33 @@ TEST_F(ShareDelayTest, AFormerLeaderStillStoresItsReleases) {
   EXPECT_EQ(backend_.stores, stores);
 }
 
+TEST_F(ShareDelayTest, AFormerLeaderWithdrawsTheExpiryOfALockThatHasNotExpired) {
+  Run(Millis(20'000));
+  Ack("a", 0, 4, AcknowledgeType::kRelease);
+  Run(Millis(9990));
+  EXPECT_EQ(stored().state.ranges, released_);
+  MoveLeadership();
+  EXPECT_THAT(stored().state.ranges, ::testing::ElementsAre(DeliveryRange{
+                                         Offset(0), Offset(4), DeliveryState::kAvailable, 1}));
+}
+
+TEST_F(ShareDelayTest, AFormerLeaderStillStoresTheExpiryOfALockThatHasExpired) {
+  StopCoordinator();
+  Run(Millis(30'000));
+  MoveLeadership();
+  StartCoordinator();
+  Run(Millis(50));
+  EXPECT_EQ(stored().state.ranges, released_);
+}
+
+TEST_F(ShareDelayTest, AFormerLeaderWithoutABackoffWritesNothing) {
+  backend_.settings.backoff = {};
+  Run(Millis(20'000));
+  const int stores = backend_.stores;
+  MoveLeadership();
+  EXPECT_EQ(backend_.stores, stores);
+}
+
 TEST_F(ShareDelayTest, AFormerLeaderStopsWritingWhenItIsFenced) {
   StopCoordinator();
   CloseSession();
