@@ -25,7 +25,8 @@ garam_test(coordinator_fuzz_test SOURCES coordinator/fuzz/ DEPS garam_groups gar
 
 garam_test(broker_config_test
   SOURCES broker/app/ broker/config/ ${CMAKE_SOURCE_DIR}/broker/app/command_line.cc
-  DEPS garam_config)
+          ${CMAKE_SOURCE_DIR}/broker/app/shutdown_wait.cc
+  DEPS garam_config garam_testing)
 target_compile_definitions(broker_config_test PRIVATE GARAM_RELEASED_SETTINGS_DIR="tests/released_settings")
 
 garam_test(broker_parts_test

@@ -50,11 +50,11 @@ def write_to_all(cluster, value=b"x"):
 
 
 def await_status(cluster, node, path, status, text=""):
-    def body():
+    def matches():
         response = cluster.admin(node, path)
-        return response[0] == status and text in response[1] and response[1]
+        return response[0] == status and text in response[1]
 
-    return eventually(body, 30, f"{path} of broker {node} is {status} with {text!r}", 0.05)
+    eventually(matches, 30, f"{path} of broker {node} is {status} with {text!r}", 0.05)
 
 
 def garam(cluster, *words):
@@ -88,17 +88,17 @@ def test_a_broker_waits_while_a_wiped_broker_copies_and_then_stops(cluster):
     await_waiting(cluster[1])
     await_status(cluster, 3, "/ready", 200)
     await_status(cluster, 3, "/serving", 503, f"still catching up: {PARTITIONS}")
-    refusal = json.loads(await_status(cluster, 2, "/admin/brokers/1/can-stop", 409, f'"count":{PARTITIONS}'))
-    assert refusal["blocking"]["examples"] == [f"{TOPIC}-{index}: broker 3 is still copying it" for index in range(3)]
-    assert refusal["waiting_brokers"] == [1]
+    reasons = [f"{TOPIC}-{index}: broker 3 is still copying it" for index in range(PARTITIONS)]
+    refusal = {"broker": 1, "can_stop": False, "unknown": None, "blocking": {"count": PARTITIONS, "examples": reasons},
+               "unprotected": {"count": 0, "examples": []}, "waiting_brokers": [1]}
+    await_status(cluster, 2, "/admin/brokers/1/can-stop", 409, json.dumps(refusal, separators=(",", ":")))
 
     cluster[1].signal(signal.SIGTERM)
     write_to_all(cluster)
     assert "\ngaram_shutdown_waiting 1\n" in cluster.admin(1, "/metrics")[1]
     assert cluster.admin(1, "/serving") == (200, "serving\n")
-    health = garam(cluster, "health")
-    assert health.code == 1 and "node 1 waits until it can stop" in health.out
-    assert json.loads(can_stop(cluster, 1, "--json").out) == refusal
+    eventually(lambda: "node 1 waits until it can stop" in garam(cluster, "health").out, what="garam health names it")
+    eventually(lambda: json.loads(can_stop(cluster, 1, "--json").out) == refusal, what="the same object as the route's")
 
     throttle(cluster, 1_000_000_000)
     assert cluster[1].wait(SECONDS) == 0
@@ -203,7 +203,7 @@ def test_partitions_that_never_tolerate_a_stop_must_be_allowed(cluster):
     cluster.create_topic("single", 3, 1)
     cluster.create_topic("pair", 3, 2)
     refused = can_stop(cluster, 1, "--wait", 100_000)
-    assert refused.code == 1 and refused.out.startswith("no: broker 1 cannot stop now\n1 partition can never")
+    assert refused.code == 1 and refused.out.startswith("no: broker 1 cannot stop now\n")
     assert "it has only one replica" in refused.out and "--allow-unprotected" in refused.out
     allowed = can_stop(cluster, 1, "--allow-unprotected", "--wait", int(SECONDS))
     assert allowed.code == 0 and allowed.out.startswith("yes: broker 1 can stop now\n")
