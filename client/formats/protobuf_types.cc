@@ -152,7 +152,7 @@ class ProtobufLinker {
     return absl::OkStatus();
   }
 
-  void SkipMapEntries() { types_->counts_map_entries = false; }
+  void SetMapEntries(MapEntries entries) { types_->map_entries = entries; }
 
   // Links the file and its imports. Returns false if no file has this name.
   absl::StatusOr<bool> Link(const std::string& name) {
@@ -241,9 +241,9 @@ absl::StatusOr<ProtobufTypesPtr> LinkProtoFiles(std::string_view text,
   ProtobufLinker linker;
   ASSIGN_OR_RETURN(pb::FileDescriptorProto own, ReadProtoFile(text));
   own.set_name(root);
-  const bool is_source = !FromBase64(text);
-  if (origin == SchemaOrigin::kRegistry && is_source && HasMapSyntax(own.message_type())) {
-    linker.SkipMapEntries();
+  if (origin == SchemaOrigin::kRegistry) {
+    const bool has_map_syntax = !FromBase64(text) && HasMapSyntax(own.message_type());
+    linker.SetMapEntries(has_map_syntax ? MapEntries::kUsuallySkipped : MapEntries::kCounted);
   }
   RETURN_IF_ERROR(linker.Offer(std::move(own)));
   for (const Reference& reference : references) {

@@ -16,12 +16,15 @@
 
 namespace garam::formats {
 
+// Whether message indexes count the entry types of map fields (docs/design/schemas.md).
+enum class MapEntries { kCounted, kUsuallyCounted, kUsuallySkipped };
+
 struct ProtobufTypes {
   google::protobuf::DescriptorPool pool;
   // Each file follows its imports. The last is the schema's own.
   std::vector<const google::protobuf::FileDescriptor*> files;
   size_t memory_bytes = 0;
-  bool counts_map_entries = true;  // In the message indexes of the schema's own file.
+  MapEntries map_entries = MapEntries::kUsuallyCounted;
 };
 using ProtobufTypesPtr = std::shared_ptr<const ProtobufTypes>;
 

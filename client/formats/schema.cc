@@ -124,15 +124,17 @@ class ProtobufSchema final : public BoundedSchema {
   absl::StatusOr<SchemaPtr> MessageAt(std::span<const int32_t> indexes) const override {
     if (indexes.empty()) return OfFirstMessage(types_);
     const google::protobuf::FileDescriptor& file = *types_->files.back();
-    const Descriptor* message = nullptr;
-    for (const int32_t index : indexes) {
-      const int count =
-          message != nullptr ? message->nested_type_count() : file.message_type_count();
-      if (index < 0 || index >= count) return NoMessageAt(indexes);
-      message = message != nullptr ? NestedAt(*message, index) : file.message_type(index);
+    if (indexes[0] < 0 || indexes[0] >= file.message_type_count()) return NoMessageAt(indexes);
+    std::vector<const Descriptor*> found = {file.message_type(indexes[0])};
+    for (const int32_t index : indexes.subspan(1)) found = NestedAt(found, index);
+    if (found.empty() || found[0]->options().map_entry()) return NoMessageAt(indexes);
+    if (found.size() > 1) {
+      return absl::FailedPreconditionError(
+          fmt::format("the message indexes [{}] can mean {} or {}, because only some serializers "
+                      "count map fields",
+                      fmt::join(indexes, ", "), found[0]->full_name(), found[1]->full_name()));
     }
-    if (message->options().map_entry()) return NoMessageAt(indexes);
-    return SchemaPtr(std::make_shared<ProtobufSchema>(types_, *message));
+    return SchemaPtr(std::make_shared<ProtobufSchema>(types_, *found[0]));
   }
 
   absl::StatusOr<SchemaPtr> MessageNamed(std::string_view name) const override {
@@ -158,22 +160,27 @@ class ProtobufSchema final : public BoundedSchema {
   }
 
  private:
-  bool IsCounted(const Descriptor& message) const {
-    return types_->counts_map_entries || !message.options().map_entry();
-  }
-
-  const Descriptor* NestedAt(const Descriptor& outer, int index) const {
-    for (int i = 0, counted = 0; i < outer.nested_type_count(); ++i) {
-      if (IsCounted(*outer.nested_type(i)) && counted++ == index) return outer.nested_type(i);
+  // The messages that a writer can mean by `index`. It may have counted only some of the entry
+  // types before a message, because a registry prints all fields before the nested messages.
+  std::vector<const Descriptor*> NestedAt(std::span<const Descriptor* const> outers,
+                                          int32_t index) const {
+    std::vector<const Descriptor*> found;
+    for (const Descriptor* const outer : outers) {
+      for (int i = 0, lowest = 0; i < outer->nested_type_count() && lowest <= index; ++i) {
+        const bool is_entry = outer->nested_type(i)->options().map_entry();
+        if (!is_entry && index <= i) found.push_back(outer->nested_type(i));
+        if (!is_entry || types_->map_entries == MapEntries::kCounted) ++lowest;
+      }
     }
-    return outer.nested_type(index);  // The writer must have counted the entry types.
+    return found;
   }
 
   int32_t IndexOf(const Descriptor& message) const {
     const Descriptor* const outer = message.containing_type();
     int32_t index = message.index();
-    for (int i = 0; outer != nullptr && i < message.index(); ++i) {
-      if (!IsCounted(*outer->nested_type(i))) --index;
+    if (outer == nullptr || types_->map_entries != MapEntries::kUsuallySkipped) return index;
+    for (int i = 0; i < message.index(); ++i) {
+      if (outer->nested_type(i)->options().map_entry()) --index;
     }
     return index;
   }

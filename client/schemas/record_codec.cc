@@ -297,6 +297,8 @@ absl::StatusOr<Encoded> RecordCodec::Encode(const SchemaChoice& choice, std::str
         fmt::format("schema ID {} only imports the message {}; choose the schema that defines it",
                     found.id, schema.name()));
   }
+  // A reader could take ambiguous indexes for another message.
+  if (indexes.size() > 1) RETURN_IF_ERROR(schema.MessageAt(indexes).status());
   if (OmitsLength(schema)) RemoveAvroLength(encoded.bytes);
   encoded.schema_id = found.id;
   encoded.bytes.insert(0, PrefixOf(found.id, indexes));

@@ -151,3 +151,24 @@ def test_json_schema(healthy, registry, seed):
     assert ended.stderr.count("not validated") == 1
     deserializer = JSONDeserializer(schema, schema_registry_client=client_of(registry))
     assert deserialize(healthy, f"{topic}-copy", deserializer) == values
+
+
+def test_ambiguous_message_indexes_are_refused(healthy, registry, tmp_path):
+    """Python's index of Refund is the one that Java writes for Payment if the registered text has map<K, V>."""
+    source = tmp_path / "events.proto"
+    source.write_text("""syntax = "proto3"; message Event { map<string, string> tags = 1;
+        message Refund { int32 refunded = 1; } message Payment { int32 paid = 1; } }""")
+    refund = message_class(source, "Event.Refund")
+    serialize(healthy, "events", ProtobufSerializer(refund, client_of(registry)), [refund(refunded=5)])
+    consume, by_registry = ("consume", "events", "--end", "--json"), ("--schema-registry", registry.url)
+    for schema in (by_registry, ("--value-schema", source, "--value-message", "Event.Refund")):
+        assert parsed(garam(healthy, *consume, *schema).stdout)[0]["decoded_value"] == {"refunded": 5}
+
+    registry.schemas[0].text = source.read_text()  # As a registry that normalizes schemas returns it.
+    for schema in (by_registry, ("--value-schema", source), ("--value-schema", source.with_suffix(".desc"))):
+        [record] = parsed(garam(healthy, *consume, *schema, code=1).stdout)
+        assert "decoded_value" not in record and "Event.Refund or Event.Payment" in record["value_error"]
+    for schema in ((*by_registry, "--value-message", "Event.Payment"),
+                   ("--value-schema", source, "--value-message", "Event.Refund")):
+        ended = garam(healthy, "produce", "events-copy", "{}", "--value-schema-id", "1", *schema, code=1)
+        assert "Event.Refund or Event.Payment" in ended.stderr

@@ -172,7 +172,7 @@ void ExpectNestedIndex(const SchemaPtr& schema, const std::string& name, int32_t
 TEST(ProtobufTest, MessageIndexesDoNotCountAMapFieldInARegisteredText) {
   const SchemaPtr schema = Must(ParseSchema(SchemaType::kProtobuf, kMessagesAfterAMap));
   ExpectNestedIndex(schema, "A.B", 0);
-  ExpectNestedIndex(schema, "A.C", 1);
+  EXPECT_THAT(Problem(schema->MessageAt(std::vector{0, 1})), HasSubstr("can mean A.B or A.C"));
   EXPECT_EQ(Must(schema->MessageAt(std::vector{0, 2}))->name(), "A.C");  // As in a descriptor.
 }
 
@@ -190,8 +190,26 @@ TEST(ProtobufTest, MessageIndexesCountADeclaredEntryType) {
 TEST(ProtobufTest, MessageIndexesCountAMapFieldInAFile) {
   const SchemaPtr schema =
       Must(ParseSchema(SchemaType::kProtobuf, kMessagesAfterAMap, {}, SchemaOrigin::kFile));
-  ExpectNestedIndex(schema, "A.B", 1);
   ExpectNestedIndex(schema, "A.C", 2);
+  EXPECT_EQ(Must(schema->MessageAt(std::vector{0, 0}))->name(), "A.B");
+  EXPECT_THAT(Problem(schema->MessageAt(std::vector{0, 1})), HasSubstr("can mean A.B or A.C"));
+}
+
+// The writer's file may have had B between the two fields, so that its index was 1.
+TEST(ProtobufTest, MessageIndexesMayCountSomeMapFields) {
+  const SchemaPtr schema = Proto3(R"(message A { map<int32, bool> m = 1; map<int32, bool> n = 2;
+      message B { message D {} } message C {} })");
+  EXPECT_THAT(Problem(schema->MessageAt(std::vector{0, 1})), HasSubstr("can mean A.B or A.C"));
+  EXPECT_EQ(Must(schema->MessageAt(std::vector{0, 1, 0}))->name(), "A.B.D");
+  EXPECT_EQ(Must(schema->MessageAt(std::vector{0, 3}))->name(), "A.C");
+  EXPECT_THAT(Problem(schema->MessageAt(std::vector{0, -1})), HasSubstr("no message at"));
+}
+
+TEST(ProtobufTest, ALaterMapFieldDoesNotAffectMessageIndexes) {
+  const SchemaPtr schema =
+      Proto3("message A { message B {} message C {} map<int32, bool> m = 1; }");
+  ExpectNestedIndex(schema, "A.B", 0);
+  ExpectNestedIndex(schema, "A.C", 1);
 }
 
 TEST(ProtobufTest, ResolvesImports) {
