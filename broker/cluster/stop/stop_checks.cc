@@ -111,8 +111,12 @@ bool StopChecks::Round::Step() {
     for (; topic.Find(next_partition_) != nullptr; ++next_partition_) {
       if (left-- == 0) return true;
       const PartitionImage& partition = *topic.Find(next_partition_);
-      decision_->AddPartition(topic.name, next_partition_, partition, min_isr,
-                              CurrentState(partition.group));
+      const LeaderState state = CurrentState(partition.group);
+      StopDecision::Reports reports{.has_failed = HasFailed(node_, partition.group)};
+      if (state.leader == kNoNode) {
+        reports.leaderless = env_.leaders.leaderless().ReportsOf(partition.group);
+      }
+      decision_->AddPartition(topic.name, next_partition_, partition, min_isr, state, reports);
     }
   }
   return false;

@@ -56,18 +56,30 @@ void StopDecision::AddMetadata(const std::vector<FormationVoter>& voters,
 
 void StopDecision::AddPartition(const std::string& topic, int32_t index,
                                 const PartitionImage& partition, size_t min_isr,
-                                const LeaderState& state) {
-  const Group group{partition, min_isr, state.isr};
+                                const LeaderState& state, const Reports& reports) {
+  Group group{partition, min_isr, state.isr};
   if (!TakesPart(group)) return;
-  if (std::string never = WhyUnprotected(group); !never.empty()) {
-    AddObstacle(verdict_.unprotected, topic, index, std::move(never));
+  std::string never = WhyUnprotected(group);
+  // A partition that must reject acks=all during the stop can still keep its leader.
+  if (!never.empty()) group.min_isr = 1;
+  bool may_block = WhyUnprotected(group).empty();
+  if (may_block && state.leader == kNoNode && IsOfflineForGood(partition, reports.leaderless)) {
+    never = "it is offline, because the disks of too many replicas are lost";
+    may_block = false;
+  }
+  if (!never.empty()) AddObstacle(verdict_.unprotected, topic, index, std::move(never));
+  if (!may_block) return;
+  std::string reason;
+  if (reports.has_failed) {
+    reason = WhyOthersAreUnavailable(partition);
   } else if (state.leader == kNoNode) {
-    AddObstacle(verdict_.blocking, topic, index, "it has no leader");
+    reason = "it has no leader";
   } else if (state.isr_version == 0) {
     verdict_.unknown = "a new leader has not reported its in-sync replicas yet";
-  } else if (std::string reason = WhyBlocked(group); !reason.empty()) {
-    AddObstacle(verdict_.blocking, topic, index, std::move(reason));
+  } else {
+    reason = WhyBlocked(group);
   }
+  if (!reason.empty()) AddObstacle(verdict_.blocking, topic, index, std::move(reason));
 }
 
 bool StopDecision::TakesPart(const Group& group) const {
@@ -88,6 +100,38 @@ std::string StopDecision::WhyUnprotected(const Group& group) const {
   if (count == 1) return "it has only one replica";
   if (group.min_isr < count) return "it has two replicas and no witness";
   return absl::StrCat("min.insync.replicas needs all of its ", count, " replicas");
+}
+
+// Whether only an operator can give the partition a leader: half or more of its replicas are on
+// lost disks, and the other members run but have not elected one.
+bool StopDecision::IsOfflineForGood(const PartitionImage& partition,
+                                    const LeaderlessReports& reports) const {
+  const auto runs = [this](const ReplicaImage& member) {
+    return member.node == stopping_ || WhyNotCounted(member, /*is_behind=*/false) == nullptr;
+  };
+  size_t lost = 0;
+  for (const ReplicaImage& replica : partition.replicas) {
+    const auto node = nodes_.find(replica.node);
+    if (node != nodes_.end() && node->second.incarnation != replica.incarnation) {
+      ++lost;
+      continue;
+    }
+    // An unclean election must be able to choose the best log.
+    const auto report = reports.find(replica.node);
+    if (!runs(replica) || report == reports.end() || report->second.wants_unclean_election) {
+      return false;
+    }
+  }
+  return 2 * lost >= partition.replicas.size() && (!partition.witness || runs(*partition.witness));
+}
+
+// A failed replica stores no writes, and a restart may repair it. It ignores the ISR, because two
+// such replicas would otherwise wait for each other.
+std::string StopDecision::WhyOthersAreUnavailable(const PartitionImage& partition) const {
+  std::vector<NodeId> all;
+  all.reserve(partition.replicas.size());
+  for (const ReplicaImage& replica : partition.replicas) all.push_back(replica.node);
+  return WhyBlocked({partition, 1, all});
 }
 
 // A move can enter its joint configuration at any moment, so both sets of voters must suffice.

@@ -15,6 +15,7 @@
 #include "common/ids.h"
 #include "common/types/stop_verdict.h"
 #include "coordinator/metadata/controller/quorum_watch.h"
+#include "coordinator/metadata/controller/replica_view.h"
 #include "coordinator/metadata/image/formation_types.h"
 #include "coordinator/metadata/image/topic_image.h"
 
@@ -34,6 +35,11 @@ class StopDecision {
     Incarnation incarnation{};  // Of the running process.
     bool is_controller = false;
   };
+  // What the replicas of one partition report about themselves.
+  struct Reports {
+    bool has_failed = false;  // The stopping node cannot open or write its replica.
+    LeaderlessReports leaderless{};
+  };
 
   // A node that `nodes` lacks is down.
   StopDecision(NodeId stopping, std::map<NodeId, Node> nodes)
@@ -44,7 +50,7 @@ class StopDecision {
   // `state` must be current. It has no leader if no running node leads the partition, and
   // isr_version 0 if the leader's ISR is not known. Adds nothing unless the node takes part.
   void AddPartition(const std::string& topic, int32_t index, const PartitionImage& partition,
-                    size_t min_isr, const LeaderState& state);
+                    size_t min_isr, const LeaderState& state, const Reports& reports);
 
   const StopVerdict& verdict() const { return verdict_; }
 
@@ -57,7 +63,9 @@ class StopDecision {
 
   bool TakesPart(const Group& group) const;
   std::string WhyUnprotected(const Group& group) const;
+  bool IsOfflineForGood(const PartitionImage& partition, const LeaderlessReports& reports) const;
   std::string WhyBlocked(const Group& group) const;
+  std::string WhyOthersAreUnavailable(const PartitionImage& partition) const;
   std::string WhyTooFew(const Group& group, const std::vector<ReplicaImage>& voters,
                         bool has_witness) const;
   const char* WhyNotCounted(const ReplicaImage& member, bool is_behind) const;

@@ -2,6 +2,7 @@
 
 #include <memory>
 #include <set>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "broker/cluster/stop/stop_claim.h"
@@ -12,6 +13,8 @@ namespace {
 
 constexpr Duration kStopWatchInterval = Millis(100);
 constexpr Duration kStopCheckInterval = Millis(250);
+// A busy disk can stall for a few seconds, and a stop cannot be undone.
+constexpr Duration kHungDiskMax = Millis(10'000);
 // The shortest times between two log lines: if the reason has changed, and if it has not.
 constexpr Duration kNewReasonAfter = Millis(5000);
 constexpr Duration kSameReasonAfter = Millis(60'000);
@@ -29,12 +32,27 @@ std::string Summarize(const StopObstacles& obstacles) {
   return absl::StrCat(first, " (and ", obstacles.count - 1, " more partitions)");
 }
 
+// Calls `done` once the disk has counted as hung for kHungDiskMax without interruption.
+void AwaitHungDisk(const StopEnv& env, const Lifetime& lifetime, MonoTime healthy_at, Task done) {
+  const MonoTime now = env.clock.Mono();
+  if (!env.degradation.DiskHangs()) healthy_at = now;
+  if (now - healthy_at >= kHungDiskMax) return std::move(done)();
+  env.executor.PostAt(now + kStopWatchInterval, lifetime.Guard([&env, &lifetime, healthy_at,
+                                                                done = std::move(done)]() mutable {
+    AwaitHungDisk(env, lifetime, healthy_at, std::move(done));
+  }));
+}
+
 }  // namespace
 
 void StopWait::Begin(Task done) {
   if (lifetime_.ended()) return std::move(done)();
   done_ = std::move(done);
   env_.processes.SetOwnPhase(StopPhase::kWaiting);
+  AwaitHungDisk(env_, lifetime_, env_.clock.Mono(), [this] {
+    LogInfo("not waiting for a safe stop, because the disk hangs");
+    End();
+  });
   Watch();
   if (!lifetime_.ended()) Check();
 }
@@ -64,7 +82,6 @@ const char* StopWait::WhyWaitingIsUseless() const {
   if (registered == nullptr || registered->incarnation != self.incarnation) {
     return "this node is not a member of a cluster";
   }
-  if (env_.degradation.DiskHangs()) return "the disk hangs";
   const std::set<NodeId> live = env_.nodes.live();
   const std::set<NodeId> silent = env_.nodes.silent();
   // Dedicated controllers serve no clients, so no broker waits for their sake.

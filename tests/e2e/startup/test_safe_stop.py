@@ -7,6 +7,7 @@ import pytest
 from support import garam_tools, layouts, releases, secure
 from support.cluster import PATIENCE, await_line, eventually
 from support.secure_http import basic, call
+from support.small_disks import give_small_disk, little_space
 from support.syscalls import delayed_syncs
 from tools.cluster import wire
 from tools.cluster.ports import HOST, free_ports
@@ -134,7 +135,7 @@ def test_nobody_waits_once_all_brokers_have_been_told(cluster):
 
 
 def test_brokers_do_not_wait_for_a_dedicated_controller_that_keeps_running(make_cluster):
-    made = make_cluster(4, {WAIT: -1})
+    made = with_http(make_cluster(4, {WAIT: -1}))
     (controller,) = layouts.with_controllers(made, 1, "controller.quorum.voters")
     brokers = [made[node] for node in (1, 2, 3)]
     for node in made.brokers.values():
@@ -142,6 +143,7 @@ def test_brokers_do_not_wait_for_a_dedicated_controller_that_keeps_running(make_
     made.wait_ready([1, 2, 3])
     for node in made.brokers.values():
         await_line(node, "garamd ready")
+        await_status(made, node.node, "/serving", 200)
     for broker in brokers:
         broker.signal(signal.SIGTERM)
     assert [broker.wait(SECONDS) for broker in brokers] == [0, 0, 0]
@@ -183,6 +185,56 @@ def test_a_broker_whose_disk_hangs_is_not_serving_and_does_not_wait(cluster):
         await_status(cluster, 1, "/serving", 503, "its disk hangs")
         cluster[1].signal(signal.SIGTERM)
         await_line(cluster[1], "not waiting for a safe stop, because the disk hangs")
+
+
+def test_a_short_stall_of_the_disk_does_not_end_the_wait(cluster):
+    cluster[3].kill()
+    cluster[1].signal(signal.SIGTERM)
+    await_waiting(cluster[1])
+    with delayed_syncs(cluster[1]):
+        await_line(cluster[1], "its disk hangs")
+    eventually(lambda: "not waiting" in cluster[1].log_text() or cluster.admin(1, "/serving")[0] == 200, 30)
+    assert "not waiting" not in cluster[1].log_text()
+    write_to_all(cluster)
+
+
+def test_a_broker_does_not_wait_for_a_partition_that_is_offline_for_good(cluster):
+    assert garam_tools.call("kafka-topics", cluster.bootstrap(), "--create", "--topic", "pair",
+                            "--replica-assignment", "1:2")[0] == 0
+    cluster.wait_whole("pair")
+    await_status(cluster, 1, "/admin/brokers/2/can-stop", 200)
+    assert cluster[2].terminate() == 0
+
+    def write():
+        with cluster[1].connect() as connection:
+            return connection.produce("pair", 0, wire.batch([b"x"])).error == wire.NONE
+
+    eventually(write, what="a write that broker 2 lacks")
+    cluster[1].kill()
+    cluster[1].wipe()
+    for node in 1, 2:
+        cluster[node].start()
+    for node in 1, 2:
+        await_status(cluster, node, "/serving", 200)
+    await_status(cluster, 3, "/admin/brokers/2/can-stop?allow_unprotected=true", 200, "pair-0: it is offline")
+    assert cluster[2].terminate() == 0
+
+
+def test_a_broker_whose_replica_has_failed_does_not_wait_for_another_such_broker(make_cluster):
+    made = make_cluster(3, {WAIT: -1})
+    for node in 2, 3:
+        give_small_disk(made[node])
+    with_http(made).start().create_topic(TOPIC, 1, 3)
+
+    def both_have_failed():
+        with made.connect_leader(TOPIC, 0) as connection:
+            connection.produce(TOPIC, 0, wire.batch([b"x" * 500_000]), timeout=0.2)
+        return all("the replica rejects writes" in made[node].log_text() for node in (2, 3))
+
+    with little_space(made[2]), little_space(made[3]):
+        eventually(both_have_failed, 30, "two failed replicas")
+        assert made[2].terminate() == 0
+        await_status(made, 3, "/admin/brokers/3/can-stop", 409, "broker 2 is down")
 
 
 def test_the_survivor_keeps_serving_even_after_a_restart(cluster):

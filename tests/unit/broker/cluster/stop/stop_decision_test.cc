@@ -47,13 +47,13 @@ class StopDecisionTest : public ::testing::Test {
   }
 
   static std::string TextOf(const StopVerdict& verdict) {
-    if (verdict.unprotected.count > 0) return "never: " + verdict.unprotected.examples[0].reason;
     if (verdict.blocking.count > 0) return verdict.blocking.examples[0].reason;
+    if (verdict.unprotected.count > 0) return "never: " + verdict.unprotected.examples[0].reason;
     return verdict.unknown.empty() ? "yes" : "unknown";
   }
   std::string Decide(int node) const {
     StopDecision decision(NodeId(node), nodes_);
-    decision.AddPartition("orders", 3, partition_, min_isr_, state_);
+    decision.AddPartition("orders", 3, partition_, min_isr_, state_, reports_);
     return TextOf(decision.verdict());
   }
   // The voters have the metadata log up to these indexes, and 1000 is committed.
@@ -74,6 +74,7 @@ class StopDecisionTest : public ::testing::Test {
   std::map<NodeId, StopDecision::Node> nodes_;
   PartitionImage partition_;
   LeaderState state_;
+  StopDecision::Reports reports_;
   size_t min_isr_ = 1;
 };
 
@@ -153,6 +154,52 @@ TEST_F(StopDecisionTest, SomePartitionsNeverTolerateAStop) {
   EXPECT_EQ(Decide(2), "yes");
 }
 
+TEST_F(StopDecisionTest, APartitionThatNeedsAllReplicasStillKeepsItsMajority) {
+  min_isr_ = 3;
+  Set(3, State::kStopping);
+  EXPECT_EQ(Decide(1), "broker 3 is stopping");
+  Place({1, 2});
+  SetWitness(4);
+  SetIsr({1});
+  EXPECT_EQ(Decide(1), "broker 2 is not in sync");
+  EXPECT_EQ(Decide(2), "never: min.insync.replicas needs all of its 2 replicas");
+}
+
+TEST_F(StopDecisionTest, FailedReplicasTakeTurnsInsteadOfWaitingForEachOther) {
+  SetIsr({1});
+  EXPECT_EQ(Decide(2), "broker 3 is not in sync");
+  reports_.has_failed = true;
+  EXPECT_EQ(Decide(2), "yes");
+  state_.leader = kNoNode;
+  EXPECT_EQ(Decide(2), "yes");
+  Set(3, State::kStopping);
+  EXPECT_EQ(Decide(2), "broker 3 is stopping");
+}
+
+TEST_F(StopDecisionTest, OnlyLostDisksMakeAPartitionOfflineForGood) {
+  const std::string offline =
+      "never: it is offline, because the disks of too many replicas are lost";
+  state_.leader = kNoNode;
+  reports_.leaderless = {{NodeId(1), {}}, {NodeId(2), {}}};
+  Wipe(3);
+  EXPECT_EQ(Decide(1), "it has no leader");
+  Set(2, State::kDown);
+  EXPECT_EQ(Decide(1), "it has no leader");
+  Wipe(2);
+  EXPECT_EQ(Decide(1), offline);
+  reports_.leaderless[NodeId(1)].wants_unclean_election = true;
+  EXPECT_EQ(Decide(1), "it has no leader");
+  reports_.leaderless.clear();
+  EXPECT_EQ(Decide(1), "it has no leader");
+
+  partition_.replicas = Replicas({1, 3});
+  SetWitness(4);
+  reports_.leaderless = {{NodeId(1), {}}};
+  EXPECT_EQ(Decide(1), offline);
+  Set(4, State::kDown);
+  EXPECT_EQ(Decide(1), "it has no leader");
+}
+
 TEST_F(StopDecisionTest, AMoveNeedsBothItsOldAndItsNewVoters) {
   partition_.target = Replicas({1, 4, 5});
   EXPECT_EQ(Decide(1), "yes");
@@ -207,7 +254,7 @@ TEST_F(StopDecisionTest, TheMetadataNeedsAMajorityOfCurrentVoters) {
 TEST_F(StopDecisionTest, CountsAllPartitionsAndKeepsAFewExamples) {
   SetIsr({1, 3});
   StopDecision decision(NodeId(1), nodes_);
-  for (int32_t i = 0; i < 1000; ++i) decision.AddPartition("orders", i, partition_, 1, state_);
+  for (int32_t i = 0; i < 1000; ++i) decision.AddPartition("orders", i, partition_, 1, state_, {});
   const StopVerdict& verdict = decision.verdict();
   EXPECT_EQ(verdict.blocking.count, 1000u);
   ASSERT_EQ(verdict.blocking.examples.size(), StopObstacles::kExamplesMax);
