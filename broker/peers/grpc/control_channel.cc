@@ -26,8 +26,10 @@ std::string TargetOf(const std::string& host, uint16_t port) {
   return absl::StrCat("dns:///", host, ":", port);
 }
 
-// Extracts the address from a URI such as ipv4:10.0.0.1:9093 or ipv6:%5B::1%5D:9093.
-std::string IpAddressIn(const std::string& uri) {
+// Extracts the address from a URI such as ipv4:10.0.0.1:9093 or ipv6:%5B::1%5D:9093. gRPC gives
+// the channel's target, such as dns:///host:9093, for a call whose peer it does not know.
+std::optional<std::string> IpAddressIn(const std::string& uri) {
+  if (!uri.starts_with("ipv4:") && !uri.starts_with("ipv6:")) return std::nullopt;
   const size_t begin = uri.find(':') + 1;
   return absl::StrReplaceAll(uri.substr(begin, uri.rfind(':') - begin),
                              {{"%5B", ""}, {"%5D", ""}, {"[", ""}, {"]", ""}, {"%25", "%"}});
@@ -85,7 +87,7 @@ void ControlChannel::ResetBackoff() {
   grpc::experimental::ChannelResetConnectionBackoff(open_channel_.get());
 }
 
-std::string ControlChannel::IpAddressOf(const grpc::ClientContext& call) const {
+std::optional<std::string> ControlChannel::IpAddressOf(const grpc::ClientContext& call) const {
   if (open_channel_ != nullptr) return IpAddressIn(call.peer());
   MutexLock lock(mutex_);
   return tunnel_.ip_address;

@@ -12,6 +12,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -48,8 +49,9 @@ class ControlChannel final : public std::enable_shared_from_this<ControlChannel>
   // Only on the executor.
   bool dialling() const { return dialling_; }
   void ResetBackoff();
-  // The address at which a finished call has reached the node.
-  std::string IpAddressOf(const grpc::ClientContext& call) const;
+  // The address at which a finished call has reached the node. gRPC forgets it if the call is
+  // cancelled, even after it has succeeded.
+  std::optional<std::string> IpAddressOf(const grpc::ClientContext& call) const;
 
  private:
   // Owned by its timer.

@@ -255,6 +255,9 @@ void ControlPeer::Finish(std::shared_ptr<Attempt> attempt, const grpc::Status& s
   if (spare_ == attempt->channel) spare_ = nullptr;  // This attempt has waited for it and used it.
   HandshakeResult result;
   if (status.ok()) {
+    const std::optional<std::string> ip_address = attempt->channel->IpAddressOf(*attempt->context);
+    // Replication cannot connect without it, and a handshake that has succeeded is not repeated.
+    if (!ip_address) return Finish(std::move(attempt), grpc::Status::CANCELLED);
     result.peer = FromProto(attempt->welcome.self());
     result.stream_port = static_cast<uint16_t>(attempt->welcome.stream_port());
     absl::Status check = CheckReached(address_.node, result.peer.node);
@@ -264,9 +267,7 @@ void ControlPeer::Finish(std::shared_ptr<Attempt> attempt, const grpc::Status& s
     result.outcome = check.ok() ? HandshakeOutcome::kDone : HandshakeOutcome::kRejected;
     result.reason = std::string(check.message());
     result.other_cluster = !check.ok() && ErrcOf(check) == Errc::kInconsistentClusterId;
-    if (check.ok()) {
-      last_ip_address_ = result.ip_address = attempt->channel->IpAddressOf(*attempt->context);
-    }
+    if (check.ok()) last_ip_address_ = result.ip_address = *ip_address;
     if (check.ok() && !closed_ && NeedsChannelTo(result.peer.start_id)) MoveTo(attempt->channel);
   } else if (status.error_code() == grpc::StatusCode::UNAVAILABLE) {
     const bool refused = absl::StrContains(status.error_message(), "refused");

@@ -12,6 +12,8 @@
 
 #include "broker/asio/asio_executor.h"
 #include "broker/asio/shared_port.h"
+#include "broker/peers/grpc/control_channel.h"
+#include "broker/peers/grpc/control_convert.h"
 #include "tests/unit/broker/peers/fake_peer_events.h"
 #include "tests/unit/broker/peers/grpc/faulty_sockets.h"
 
@@ -116,6 +118,21 @@ TEST(ControlPlaneTest, StreamsOpenBothWaysAndCarryHeartbeatsAndLeaderStates) {
     EXPECT_EQ(two.core.last_heartbeat, (Heartbeat{{1, 2, 3, 4}, 5}));
     EXPECT_THAT(two.core.leader_states, ElementsAre(state));
   });
+}
+
+TEST(ControlPlaneTest, ACancelledCallDoesNotGiveAHostNameAsTheIpAddress) {
+  Node two(Identity(2, 22));
+  const auto channel = std::make_shared<ControlChannel>(
+      "localhost", two.listener.port(),
+      ControlChannel::Options{two.loop, nullptr, Millis(50), kTestDeadline / 4, NodeId(2)});
+  const auto stub = Await<ControlChannel::StubResult>(
+      [&](auto done) { channel->WithStub(kTestDeadline, std::move(done)); });
+  grpc::ClientContext call;
+  control::Welcome welcome;
+  ASSERT_TRUE((*stub)->Handshake(&call, MakeHello(Identity(1, 11), NodeId(2)), &welcome).ok());
+  EXPECT_EQ(channel->IpAddressOf(call), "127.0.0.1");
+  call.TryCancel();
+  EXPECT_THAT(channel->IpAddressOf(call), ::testing::AnyOf(std::nullopt, "127.0.0.1"));
 }
 
 TEST(ControlPlaneTest, AHandshakeTellsIdentityAndStreamPort) {
