@@ -80,7 +80,7 @@ def load(release: Release) -> typing.Iterator[Load]:
     running.finish()
 
 
-def test_brokers_advertise_their_load_balancers(release: Release, load: Load) -> None:
+def test_brokers_advertise_their_load_balancers(release: Release) -> None:
     for user in PASSWORDS:
         listed = run(*OUTSIDE, "garam", "cluster", "brokers", "--json", "--brokers", f"{BALANCERS[1]}:19092",
                      "--command-config", settings_of(release, user)).stdout

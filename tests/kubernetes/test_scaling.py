@@ -42,6 +42,7 @@ def test_three_to_five_to_three_brokers(release: Release, load: Load) -> None:
         release.deploy(replicas=5)
         assert_uses_brokers(release, 5)
     assert voters(release) == [0, 1, 2, 3, 4]
+    assert "first lower only replicas" in release.refusal(replicas=3, config={"num.partitions": 2})
     with load.step("5 to 3 brokers"):
         release.deploy(replicas=3)
         assert_uses_brokers(release, 3)

@@ -14,6 +14,8 @@ from namespace import NODE_ADDRESS, OUTSIDE, Resource, run, wait
 from release import Release
 from support.prometheus import Prometheus, panels
 
+# With Local, the load has an address of its own, so its reconnections do not delay the logins of the Jobs.
+VALUES = {"external": {"type": "NodePort", "trafficPolicy": "Local"}, "racks": {"enabled": True}}
 MONITORING = {"serviceMonitor": {"enabled": True}, "rules": {"enabled": True, "for": "5s"},
               "dashboards": {"enabled": True}}
 DECLARED_USER = {"name": "app", "acls": [{"operations": ["consumer"], "resources": [f"topic:{TOPIC}"]}]}
@@ -33,7 +35,7 @@ def define_monitoring_resource(release: Release, kind: str) -> None:
 
 @pytest.fixture(scope="module")
 def release() -> typing.Iterator[Release]:
-    with contextlib.closing(Release("secured", {"external": {"type": "NodePort"}, "racks": {"enabled": True}})) as made:
+    with contextlib.closing(Release("secured", VALUES)) as made:
         for kind in ("ServiceMonitor", "PrometheusRule"):
             define_monitoring_resource(made, kind)
         made.deploy(monitoring=MONITORING, topics=[DECLARED_TOPIC], users=[DECLARED_USER])
@@ -69,7 +71,7 @@ def secrets(release: Release) -> dict[str, dict[str, str]]:
             for name in ("garam-authority", "garam-ca", "garam-credentials", "garam-user-app")}
 
 
-def test_brokers_advertise_their_node_ports_and_zones(release: Release, load: Load) -> None:
+def test_brokers_advertise_their_node_ports_and_zones(release: Release) -> None:
     listed = json.loads(from_outside(release, settings_of(release, "app"), "cluster", "brokers", "--json").stdout)
     assert [(broker["address"], broker["rack"]) for broker in listed] == [
         (outside_address(release, broker), "zone-a") for broker in range(3)]
@@ -134,7 +136,8 @@ def test_declared_topics_users_and_acls_follow_the_values(release: Release) -> N
     assert acls_of(release, "shop") == {("allow", "write", "orders")}
     assert acls_of(release, "leaver") == set()
     assert {user["user"] for user in release.garam("user", "list")} == {"app", "by-hand", "prometheus", "shop"}
-    assert from_outside(release, settings_of(release, "shop"), "produce", "orders", "--key=k", "v").returncode == 0
+    run("garam", "produce", "orders", "two pears", "--brokers", release.bootstrap,
+        "--command-config", settings_of(release, "shop"))
     assert "cannot lose any" in release.refusal(topics=[DECLARED_TOPIC, orders | {"partitions": 1}])
     assert release.processes() == first
 

@@ -1,10 +1,10 @@
 # shellcheck shell=bash
-# prepare.sh REPLICAS SECURITY: runs before an upgrade or a rollback to these values, with the installed ones in /chart.
+# prepare.sh REPLICAS SECURITY POD_CHECKSUM: runs before an upgrade or a rollback, with the installed values in /chart.
 # It empties the brokers that are about to be removed. Other changes need no running cluster, since they may repair it.
 # shellcheck source=deploy/helm/garam/scripts/common.sh
 source /chart/common.sh
 
-WANTED=$1
+WANTED=$1 WANTED_PODS=$3
 
 # The brokers stop before they are unregistered, so those that remain must be a majority of the metadata voters.
 check_voters() {
@@ -14,6 +14,9 @@ check_voters() {
       $NF == "Leader" || $NF == "Follower" { excess += $1 < wanted ? 1 : -1 } END { print excess + 0 }')
   ((excess > 0)) || refuse "replicas=$WANTED would stop most of the metadata voters:" \
     "remove at most two brokers in one upgrade, and keep at least three"
+  # A restart would wait for apply.sh, which `helm --wait` runs only after the restart.
+  ((excess > 2)) || [[ $WANTED_PODS == "$POD_CHECKSUM" ]] ||
+    refuse "the remaining brokers cannot restart while these are removed: first lower only replicas, then change the rest"
 }
 
 check_remaining_brokers() {

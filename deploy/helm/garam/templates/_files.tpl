@@ -50,10 +50,11 @@ FIRST_NODE_PORT={{ int .firstNodePort }}
 {{- end }}
 {{ end -}}
 
-{{- /* The values that change without a restart of the brokers. */ -}}
+{{- /* The values whose change does not restart the brokers. */ -}}
 {{- define "garam.scale" -}}
 REPLICAS={{ int .Values.replicas }}
 REBALANCE={{ .Values.rebalance }}
+POD_CHECKSUM={{ include "garam.podChecksum" . }}
 {{ end -}}
 
 {{- /* The users and topics, as calls of the functions in scripts/users.sh and scripts/topics.sh. */ -}}

@@ -60,6 +60,11 @@ labels:
 {{ include "garam.protocol" . }}{{ if include "garam.hasAuthority" . }} with generated certificates{{ end }}
 {{- end -}}
 
+{{- /* It changes if and only if the brokers restart. */ -}}
+{{- define "garam.podChecksum" -}}
+{{ (include (print .Template.BasePath "/statefulset.yaml") . | fromYaml).spec.template | required "no pod template" | toJson | sha256sum }}
+{{- end -}}
+
 {{- define "garam.credentialsSecret" -}}
 {{ .Values.credentials.existingSecret | default (print (include "garam.name" .) "-credentials") }}
 {{- end -}}

@@ -24,7 +24,7 @@ spec:
 {{- end -}}
 
 {{- /* This Job runs the script of the installed revision. Argo CD also runs it before the installation. */ -}}
-{{- $prepare := printf "[[ ! -e /chart/prepare.sh ]] || exec bash /chart/prepare.sh %d '%s'" (int .Values.replicas) (include "garam.security" .) }}
+{{- $prepare := printf "[[ ! -e /chart/prepare.sh ]] || exec bash /chart/prepare.sh %d '%s' %s" (int .Values.replicas) (include "garam.security" .) (include "garam.podChecksum" .) }}
 {{- include "garam.job" (list . "prepare" "pre-upgrade,pre-rollback" (list "bash" "-c" $prepare) (list "optional")) }}
 {{- include "garam.job" (list . "apply" "post-install,post-upgrade,post-rollback" (list "bash" "/chart/apply.sh") (list "applies")) }}
 ---
