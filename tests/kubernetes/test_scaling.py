@@ -1,5 +1,6 @@
 """Raising and lowering the number of brokers of an open release."""
 import contextlib
+import json
 import typing
 
 import pytest
@@ -47,6 +48,7 @@ def test_three_to_five_to_three_brokers(release: Release, load: Load) -> None:
         release.deploy(replicas=3)
         assert_uses_brokers(release, 3)
     assert voters(release) == [0, 1, 2]
+    with_three = json.loads(release.helm("get", "metadata", "garam", "--output=json").stdout)["revision"]
 
     with load.step("3 to 4 brokers, with the old volume"):
         release.deploy(replicas=4)
@@ -56,7 +58,7 @@ def test_three_to_five_to_three_brokers(release: Release, load: Load) -> None:
     assert sorted(release.pods()) == [0, 1, 2, 3]
     release.garam("topic", "delete", "everywhere")
     with load.step("4 to 3 brokers, by a rollback"):
-        release.helm("rollback", "garam", 3, "--wait")
+        release.helm("rollback", "garam", with_three, "--wait")
         release.values["replicas"] = 3
         assert_uses_brokers(release, 3)
     assert release.processes() == first
