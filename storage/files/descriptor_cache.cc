@@ -298,6 +298,12 @@ class DescriptorCache::CachedFile final : public File {
     return With(Effect::kNone, [](File& file) { return file.ModifiedMs(); });
   }
   bool IsOpen() override { return table_->IsOpen(*slot_); }
+  void Prefetch(int64_t position, size_t count) override {
+    const absl::StatusOr<Table::Use> use = table_->Begin(slot_);
+    if (!use.ok()) return;
+    use->file->Prefetch(position, count);
+    table_->End(*slot_, *use, Effect::kNone);
+  }
   bool IsCached(int64_t position, size_t count) override {
     return IfOpen([&](File& file) { return file.IsCached(position, count); }, false);
   }

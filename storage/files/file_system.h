@@ -2,7 +2,7 @@
 // unsynced bytes, tear writes and fail calls.
 //
 // Threads:   any; one File may be used by several threads at once. All calls may block, but for
-//            TryRead, IsOpen and those about the page cache.
+//            TryRead, IsOpen, and those about the page cache other than Prefetch.
 // Errors:    Errc::kStorage. The code tells apart what a caller may treat differently:
 //            kResourceExhausted: no space or quota left, nothing else is wrong (IsDiskFull);
 //            kUnavailable: no descriptor or memory left, the same (IsPassing holds for both);
@@ -57,6 +57,9 @@ class File {
   // Another thread may change that at any time, so it is only a hint.
   virtual bool IsOpen() { return true; }
 
+  // Reads the range into the page cache without copying it, and waits for the disk. It is only an
+  // optimization: a later read of the range reports any error.
+  virtual void Prefetch(int64_t position, size_t count) = 0;
   // Whether every byte of the range is in the page cache.
   virtual bool IsCached(int64_t position, size_t count) = 0;
   // Changes when the page cache may have got bytes that were not written through this object: when

@@ -169,6 +169,15 @@ class PosixFile final : public File {
     return int64_t{about.st_mtim.tv_sec} * 1000 + about.st_mtim.tv_nsec / 1'000'000;
   }
 
+  // POSIX_FADV_WILLNEED would not wait, and its small pages cost twice the CPU time.
+  void Prefetch(int64_t position, size_t count) override {
+    const Descriptor discarded(::open("/dev/null", O_WRONLY | O_CLOEXEC));
+    if (discarded.get() < 0) return;
+    const CacheVersionTracker::Reading reading(cache_, position, count);
+    off_t at = position;
+    Uninterrupted([&] { return ::sendfile(discarded.get(), fd_.get(), &at, count); });
+  }
+
   bool IsCached(int64_t position, size_t count) override {
     return cache_.IsCached(position, count);
   }

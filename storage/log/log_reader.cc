@@ -179,11 +179,25 @@ absl::Status VerifyBatches(const ReadPlan& plan, const SegmentView& view, File& 
   return range ? absl::OkStatus() : Damaged(view, at, "the segment ends before the requested data");
 }
 
-// A pass that reads from the disk changes the cache version, so only the next pass can vouch for
-// the cached pages. Other readers of the same pages can make one more necessary.
+// Brings the bytes that VerifyBatches is about to read into the page cache.
+absl::Status PrefetchBatches(const ReadPlan& plan, const SegmentView& view, File& file,
+                             IoMode mode) {
+  const int64_t from = view.start->position;
+  const auto left = static_cast<size_t>(std::max<int64_t>(0, view.end_position - from));
+  const size_t count =
+      std::min(left, view.slack + std::min(left, plan.bytes_max) + kScanWindowBytes);
+  if (count == 0) return absl::OkStatus();
+  if (mode == IoMode::kNoWait) return file.IsCached(from, count) ? absl::OkStatus() : WouldBlock();
+  file.Prefetch(from, count);
+  return absl::OkStatus();
+}
+
+// A pass does not count if the cache version changes meanwhile. Another reader of the same pages or
+// the kernel's readahead can therefore make one more pass necessary.
 absl::Status FindRange(const ReadPlan& plan, const SegmentView& view, File& file, IoMode mode,
                        ReadResult& result) {
   constexpr int kPassesMax = 3;
+  RETURN_IF_ERROR(PrefetchBatches(plan, view, file, mode));
   std::optional<SegmentRange>& range = result.range;
   for (int pass = 0; pass < kPassesMax; ++pass) {
     range.reset();

@@ -20,10 +20,7 @@ class FakeFile final : public File {
   absl::StatusOr<size_t> Read(int64_t position, char* to, size_t count) override {
     std::lock_guard lock(fs_.mutex_);
     RETURN_IF_ERROR(Check(FakeFileSystem::Call::kRead));
-    if (fs_.reads_would_block_) node_->ChangeCache(0);
-    if (const int64_t end = position + static_cast<int64_t>(count); end > node_->cached_end) {
-      node_->ChangeCache(std::exchange(node_->cached_end, end));
-    }
+    CacheUpTo(position + static_cast<int64_t>(count));
     const FakeFileSystem::Image& seen = node_->seen;
     if (position >= seen.size) return size_t{0};
     const size_t n = std::min(count, static_cast<size_t>(seen.size - position));
@@ -82,6 +79,11 @@ class FakeFile final : public File {
     return node_->modified_ms;
   }
 
+  void Prefetch(int64_t position, size_t count) override {
+    std::lock_guard lock(fs_.mutex_);
+    CacheUpTo(position + static_cast<int64_t>(count));
+  }
+
   bool IsCached(int64_t position, size_t count) override {
     std::lock_guard lock(fs_.mutex_);
     return !fs_.reads_would_block_ && position + static_cast<int64_t>(count) <= node_->cached_end;
@@ -102,6 +104,11 @@ class FakeFile final : public File {
   }
 
  private:
+  void CacheUpTo(int64_t end) {
+    if (fs_.reads_would_block_) node_->ChangeCache(0);
+    if (end > node_->cached_end) node_->ChangeCache(std::exchange(node_->cached_end, end));
+  }
+
   absl::Status Alive() const {
     return epoch_ == fs_.epoch_ ? absl::OkStatus() : IoError(EBADF, path_);
   }

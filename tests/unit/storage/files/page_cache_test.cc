@@ -54,6 +54,17 @@ TEST_F(PageCacheTest, ARangeIsCachedOnlyIfAllOfItsPagesAreAndAMissChangesTheVers
   EXPECT_FALSE(IsPageCached(path_, kHalf)) << "none of these calls may read from the disk";
 }
 
+TEST_F(PageCacheTest, APrefetchChangesTheVersionSoThatTheFollowingReadDoesNot) {
+  if (!EvictFrom(path_, kHalf)) GTEST_SKIP() << kCannotEvict;
+  file_->Prefetch(kHalf, kHalf / 2);
+  const uint64_t version = file_->CacheVersion().value();
+  EXPECT_EQ(file_->ChangedFrom(0), kHalf);
+  std::string bytes(kHalf / 2, '\0');
+  EXPECT_EQ(file_->TryRead(kHalf, bytes.data(), bytes.size()).value(), bytes.size());
+  EXPECT_TRUE(bytes == content_.substr(kHalf, bytes.size()));
+  EXPECT_EQ(file_->CacheVersion(), version);
+}
+
 TEST_F(PageCacheTest, TrySendSendsWhatTheSocketTakes) {
   size_t position = 5;
   while (const size_t sent = TrySend(static_cast<int64_t>(position), kHalf / 2).value()) {

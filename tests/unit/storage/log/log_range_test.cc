@@ -101,6 +101,14 @@ TEST_F(LogRangeTest, BytesFromTheDiskAreSentWithoutACopyAndVerifiedOnlyForTheFir
   EXPECT_FALSE(ReadsFile());
 }
 
+TEST_F(LogRangeTest, BytesFromTheDiskAreVerifiedOnce) {
+  Fill();
+  fs_.Evict(SegmentPaths()[0], 0);
+  const size_t reads = fs_.CountOf(FakeFileSystem::Call::kRead);
+  EXPECT_EQ(RangeFrom(0).end.offset, kEnd);
+  EXPECT_EQ(fs_.CountOf(FakeFileSystem::Call::kRead), reads + 1);
+}
+
 TEST_F(LogRangeTest, AReadFromTheDiskEndsTheVerificationOfOnlyTheBytesAfterItsStart) {
   Fill();
   const SegmentRange range = RangeFrom(0);
