@@ -2,11 +2,13 @@
 import json
 import subprocess
 
-from namespace import SECONDS, Namespace, Resource, run
+from namespace import NODE_ADDRESS, SECONDS, Namespace, Resource, run
 from support.paths import ROOT
 
 CHART = ROOT / "deploy" / "helm" / "garam"
 OPEN = {"tls": {"enabled": False}, "sasl": {"enabled": False}}
+# The load keeps using a restarted pod's old address until a request times out. Node ports do not change.
+NODE_PORTS = {"external": {"type": "NodePort"}}
 # Several releases must fit on a node with two cores.
 SMALL = {"resources": {"requests": {"cpu": "10m", "memory": "64Mi"}}, "jobResources": {"requests": {"cpu": "10m"}}}
 
@@ -38,6 +40,9 @@ class Release(Namespace):
 
     def brokers(self) -> dict[int, Resource]:
         return {broker["broker"]: broker for broker in self.garam("cluster", "brokers")}
+
+    def outside_address(self, broker: int = 0) -> str:
+        return f"{NODE_ADDRESS}:{self.get('service', f'garam-{broker}-external')['spec']['ports'][0]['nodePort']}"
 
     def client_file(self, user: str, password: str, authority: str) -> str:
         """Writes the client settings of a user, and returns their path."""

@@ -6,8 +6,8 @@ import typing
 import pytest
 
 from load import DECLARED_TOPIC, TOPIC, Load
-from namespace import node_directory, wait
-from release import CHART, OPEN, Release
+from namespace import OUTSIDE, node_directory, wait
+from release import CHART, NODE_PORTS, OPEN, Release
 
 # Copying the topic `bulk` takes about ten seconds.
 BULK_MB = 20
@@ -17,7 +17,7 @@ BULK_TOPIC = {"name": "bulk", "config": {"segment.bytes": 1 << 20}}
 
 @pytest.fixture(scope="module")
 def release() -> typing.Iterator[Release]:
-    with contextlib.closing(Release("outages", OPEN)) as made:
+    with contextlib.closing(Release("outages", OPEN | NODE_PORTS)) as made:
         made.deploy(config=SLOW_COPIES, topics=[DECLARED_TOPIC, BULK_TOPIC])
         made.kubectl("exec", "garam-0", "--", "kafka-producer-perf-test", "--topic", "bulk", "--throughput", -1,
                      "--num-records", BULK_MB * 10, "--record-size", 100_000, "--bootstrap-server", made.bootstrap)
@@ -26,7 +26,7 @@ def release() -> typing.Iterator[Release]:
 
 @pytest.fixture(scope="module")
 def load(release: Release) -> typing.Iterator[Load]:
-    running = Load(release.directory, release.bootstrap)
+    running = Load(release.directory, release.outside_address(), prefix=OUTSIDE)
     yield running
     running.finish()
 

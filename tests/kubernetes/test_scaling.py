@@ -6,21 +6,22 @@ import typing
 import pytest
 
 from load import DECLARED_TOPIC, Load
-from release import OPEN, Release
+from namespace import OUTSIDE
+from release import NODE_PORTS, OPEN, Release
 
 WIDE_TOPIC = {"name": "wide", "partitions": 5, "replicas": 3}
 
 
 @pytest.fixture(scope="module")
 def release() -> typing.Iterator[Release]:
-    with contextlib.closing(Release("scaling", OPEN)) as made:
+    with contextlib.closing(Release("scaling", OPEN | NODE_PORTS)) as made:
         made.deploy(topics=[DECLARED_TOPIC, WIDE_TOPIC])
         yield made
 
 
 @pytest.fixture(scope="module")
 def load(release: Release) -> typing.Iterator[Load]:
-    running = Load(release.directory, release.bootstrap)
+    running = Load(release.directory, release.outside_address(), prefix=OUTSIDE)
     yield running
     running.finish()
 

@@ -10,7 +10,7 @@ import pytest
 import yaml
 
 from load import DECLARED_TOPIC, TOPIC, Load
-from namespace import NODE_ADDRESS, OUTSIDE, Resource, run, wait
+from namespace import OUTSIDE, Resource, run, wait
 from release import Release
 from support.prometheus import Prometheus, panels
 
@@ -42,17 +42,13 @@ def release() -> typing.Iterator[Release]:
         yield made
 
 
-def outside_address(release: Release, broker: int = 0) -> str:
-    return f"{NODE_ADDRESS}:{release.get('service', f'garam-{broker}-external')['spec']['ports'][0]['nodePort']}"
-
-
 def settings_of(release: Release, user: str) -> str:
     return release.client_file(user, release.secret(f"garam-user-{user}")["password"],
                                release.secret("garam-ca")["ca.crt"])
 
 
 def from_outside(release: Release, settings: str, *words: object) -> subprocess.CompletedProcess:
-    return run(*OUTSIDE, "garam", *words, "--brokers", outside_address(release), "--command-config", settings,
+    return run(*OUTSIDE, "garam", *words, "--brokers", release.outside_address(), "--command-config", settings,
                check=False)
 
 
@@ -60,7 +56,7 @@ def from_outside(release: Release, settings: str, *words: object) -> subprocess.
 def load(release: Release) -> typing.Iterator[Load]:
     settings = release.client_file("admin", release.secret("garam-credentials")["admin-password"],
                                    release.secret("garam-ca")["ca.crt"])
-    running = Load(release.directory, outside_address(release), settings, OUTSIDE)
+    running = Load(release.directory, release.outside_address(), settings, OUTSIDE)
     yield running
     if running.process.poll() is None:
         running.finish()
@@ -74,7 +70,7 @@ def secrets(release: Release) -> dict[str, dict[str, str]]:
 def test_brokers_advertise_their_node_ports_and_zones(release: Release) -> None:
     listed = json.loads(from_outside(release, settings_of(release, "app"), "cluster", "brokers", "--json").stdout)
     assert [(broker["address"], broker["rack"]) for broker in listed] == [
-        (outside_address(release, broker), "zone-a") for broker in range(3)]
+        (release.outside_address(broker), "zone-a") for broker in range(3)]
     assert run(*OUTSIDE, "ip", "route", "get", release.pods()[0]["status"]["podIP"], check=False).returncode != 0
 
 
