@@ -59,7 +59,8 @@ class StopChecks::Round {
 
  private:
   void BeginDecision();
-  StopDecision::NodeState StateOfNode(NodeId node, const std::set<NodeId>& hung) const;
+  StopDecision::NodeState StateOfNode(NodeId node, const std::set<NodeId>& hung,
+                                      const std::set<NodeId>& full) const;
   std::optional<StopPhase> PhaseOf(NodeId node) const;
   size_t MinIsrOf(const TopicImage& topic) const;
   LeaderState CurrentState(RaftGroupId group) const;
@@ -84,11 +85,14 @@ class StopChecks::Round {
 void StopChecks::Round::BeginDecision() {
   const std::shared_ptr<const MetadataImage> image = env_.metadata.image();
   const std::set<NodeId> hung = env_.degradation.HungNodes();
+  std::set<NodeId> full = env_.degradation.FullNodes();
+  // Nodes with full disks must not wait for each other.
+  if (full.contains(node_)) full.clear();
   std::map<NodeId, StopDecision::Node> nodes;
   for (const auto& [node, registered] : image->nodes()) {
     // A new data directory responds before it is registered.
     const Incarnation reached = env_.nodes.IncarnationOf(node);
-    nodes[node] = {StateOfNode(node, hung),
+    nodes[node] = {StateOfNode(node, hung, full),
                    reached == Incarnation(0) ? registered->incarnation : reached,
                    registered->controller_only};
     if (PhaseOf(node) == StopPhase::kClaiming) claiming_.push_back(node);
@@ -129,13 +133,14 @@ StopVerdict StopChecks::Round::Verdict() const {
   return verdict;
 }
 
-StopDecision::NodeState StopChecks::Round::StateOfNode(NodeId node,
-                                                       const std::set<NodeId>& hung) const {
+StopDecision::NodeState StopChecks::Round::StateOfNode(NodeId node, const std::set<NodeId>& hung,
+                                                       const std::set<NodeId>& full) const {
   using enum StopDecision::NodeState;
   const std::optional<StopPhase> phase = PhaseOf(node);
   if (!phase || !env_.nodes.IsThere(node)) return kDown;
   if (CountsAsDown(*phase)) return kStopping;
   if (hung.contains(node)) return kHung;
+  if (full.contains(node)) return kFull;
   return env_.processes.HasJustStarted(node, began_) ? kJustStarted : kAvailable;
 }
 

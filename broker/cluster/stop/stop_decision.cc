@@ -183,6 +183,7 @@ const char* StopDecision::WhyNotCounted(const ReplicaImage& member, bool is_behi
   if (node.state == NodeState::kDown) return "is down";
   if (node.state == NodeState::kStopping) return "is stopping";
   if (node.state == NodeState::kHung) return "has a hung disk";
+  if (node.state == NodeState::kFull) return "has a full disk";
   if (node.incarnation != member.incarnation) return "is still copying it";
   if (is_behind) return "is not in sync";
   return node.state == NodeState::kJustStarted ? "has just started" : nullptr;

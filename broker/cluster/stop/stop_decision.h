@@ -28,6 +28,7 @@ class StopDecision {
     kDown,      // Or it has not responded.
     kStopping,  // Or it has claimed the next stop.
     kHung,
+    kFull,         // An idle replica stays in the ISR until its next append fails.
     kJustStarted,  // A leader's ISR may still describe its previous process.
   };
   struct Node {

@@ -220,6 +220,18 @@ def test_a_broker_does_not_wait_for_a_partition_that_is_offline_for_good(cluster
     assert cluster[2].terminate() == 0
 
 
+def test_a_broker_with_a_full_disk_does_not_count_although_it_is_in_sync(make_cluster):
+    made = make_cluster(3, {WAIT: -1})
+    give_small_disk(made[3])
+    with_http(made).start().create_topic(TOPIC, 1, 3)
+    with little_space(made[3]):
+        await_status(made, 1, "/admin/brokers/1/can-stop", 409, "broker 3 has a full disk")
+        await_status(made, 1, "/admin/brokers/3/can-stop", 200)
+        made[1].signal(signal.SIGTERM)
+        await_waiting(made[1])
+    assert made[1].wait(SECONDS) == 0
+
+
 def test_a_broker_whose_replica_has_failed_does_not_wait_for_another_such_broker(make_cluster):
     made = make_cluster(3, {WAIT: -1})
     for node in 2, 3:
