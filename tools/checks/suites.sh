@@ -358,7 +358,8 @@ upgrade_from_releases() {
   local release
   for release in tests/stored/*; do build_released "${release##*/}"; done
   run_pytest -m long \
-    tests/e2e/{upgrade/test_upgrade,storage/test_journal,security/test_peer_ports,console/test_console_setups}.py
+    tests/e2e/{upgrade/test_upgrade,storage/test_journal,security/test_peer_ports,console/test_console_setups}.py \
+    tests/e2e/startup/test_safe_stop.py
 }
 
 # Only these profiles take a majority down for long.
