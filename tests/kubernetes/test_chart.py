@@ -9,26 +9,30 @@ import pytest
 import yaml
 
 from namespace import Resource, run
-from release import CHART, OPEN
+from release import CHART, NODE_PORTS, OPEN
 from support.paths import ROOT
 
 OLDEST = "1.28"
 ODD_TEXT = "it's \"$(id)\" `id` \\ {{ .Release.Name }} 한\nlisteners=X"
 PEERS = [{"podSelector": {"matchLabels": {"app": "shop"}}}]
+NETWORKS = [{"ipBlock": {"cidr": "192.0.2.0/24"}}]
+CERTIFICATES = "listener.name.external.ssl.client.auth"
+KEY_SET = "sasl.oauthbearer.jwks.endpoint.url"
 EVERYTHING = {
     "fullnameOverride": "kafka",
     "image": {"repository": "example.com/garam", "tag": "1", "pullSecrets": ["pull"]},
     "storage": {"size": "1Ti", "className": "fast"},
-    "config": {"num.partitions": 3},
+    "commonLabels": {"owner": "1", "team": "all"}, "serviceAnnotations": {"note": ODD_TEXT},
+    "config": {"num.partitions": 3, CERTIFICATES: "required", KEY_SET: "https://example.com:8443/a@b"},
     "secretConfig": {"garam.console.bearer.auth.token": {"name": "registry", "key": "token"}},
-    "tls": {"extraNames": ["*.example.com", "192.0.2.1"]},
-    "sasl": {"superUsers": ["root"]},
+    "tls": {"extraNames": ["*.example.com", "192.0.2.1", "2001:db8::1"]},
+    "sasl": {"superUsers": ["root"], "mechanisms": ["PLAIN", "OAUTHBEARER"]},
     "external": {"type": "LoadBalancer", "host": "kafka-{id}.example.com", "loadBalancerClass": "example.com/lb",
                  "sourceRanges": ["192.0.2.0/24"], "trafficPolicy": "Local", "annotations": {"dns": "kafka-{id}"}},
     "racks": {"enabled": True},
     "spread": {"nodes": "required", "zones": "required"},
     "console": {"urls": ["https://console.example.com"]},
-    "networkPolicy": {"clients": PEERS, "http": PEERS},
+    "networkPolicy": {"clients": PEERS, "http": PEERS, "external": NETWORKS},
     "monitoring": {"serviceMonitor": {"enabled": True, "labels": {"release": "metrics"}}, "rules": {"enabled": True},
                    "dashboards": {"enabled": True}},
     "topics": [{"name": "orders"}],
@@ -101,6 +105,25 @@ MISTAKES = [
     ({"topics": [{"name": "a; id"}]}, "/topics/0/name"),
     ({"monitoring": {"rules": {"enabled": True}}}, "set monitoring.serviceMonitor.enabled=true"),
     ({"fullnameOverride": "a" * 41}, "at most 40"),
+    ({"commonLabels": {"app.kubernetes.io/component": "broker"}}, "manages the label"),
+    (NODE_PORTS | {"config": {"listener.name.client.ssl.client.auth": "required"}}, "names no listener"),
+    ({"config": {CERTIFICATES: "required"}}, "auth needs external.type"),
+    ({"config": {"listener.name.internal.ssl.client.auth": "required"}}, "Jobs have no certificates"),
+    (OPEN | NODE_PORTS | {"config": {CERTIFICATES: "required"}}, "no effect without tls.enabled"),
+    (OPEN | {"config": {KEY_SET: "https://example.com"}}, "no effect without sasl.enabled"),
+    (NODE_PORTS | {"sasl": {"enabled": False}, "config": {CERTIFICATES: "required"}}, "the console needs a login"),
+    ({"sasl": {"mechanisms": ["PLAIN", "OAUTHBEARER"]}, "config": {KEY_SET: ""}}, "OAUTHBEARER needs"),
+    ({"secretConfig": {"listener.name.internal.oauthbearer.sasl.jaas.config": {"name": "a", "key": "b"}}},
+     "with unsigned tokens"),
+    ({"config": {"garam.console.schema.registry.url": "https://a:b@example.com"}}, "has a password"),
+    ({"external": {"type": "NodePort", "host": "kafka.example.com:443"}}, "without a port"),
+    ({"networkPolicy": {"enabled": False, "clients": PEERS}}, "need networkPolicy.enabled=true"),
+    ({"networkPolicy": {"clients": [{"podSelector": {"app": "shop"}}]}}, "'app' not allowed"),
+    (OPEN | {"networkPolicy": {"clients": PEERS}}, "set networkPolicy.http too"),
+    (OPEN | NODE_PORTS | {"networkPolicy": {"clients": PEERS, "http": PEERS}}, "set networkPolicy.external too"),
+    (acl(resources=["topic:a", "topic: b"], deny=True), "/users/0/acls/0/resources/1"),
+    ({"monitoring": {"rules": {"enabled": True}, "serviceMonitor": {"enabled": True, "interval": "1m"}}},
+     "at most 10s"),
 ]
 
 
@@ -151,12 +174,20 @@ def test_each_broker_has_its_own_external_service() -> None:
     assert render(EVERYTHING)["Service/kafka-1-external"]["metadata"]["annotations"] == {"dns": "kafka-1"}
 
 
+def test_every_resource_has_the_common_labels() -> None:
+    resources = render(EVERYTHING)
+    for name, resource in resources.items():
+        assert resource["metadata"]["labels"]["owner"] == "1", name
+    assert resources["StatefulSet/kafka"]["spec"]["template"]["metadata"]["labels"]["team"] == "true"
+    assert resources["Service/kafka"]["metadata"]["annotations"] == {"note": ODD_TEXT}
+
+
 def test_the_network_policy_admits_only_brokers_to_their_port() -> None:
     resources = render(EVERYTHING)
     admitted = {rule["ports"][0]["port"]: rule.get("from")
                 for rule in resources["NetworkPolicy/kafka"]["spec"]["ingress"]}
     assert admitted[9190] == [{"podSelector": resources["StatefulSet/kafka"]["spec"]["selector"]}]
-    assert (admitted[9644], admitted[9094], admitted[9092][:-1]) == (PEERS, None, PEERS)
+    assert (admitted[9644], admitted[9094], admitted[9092][:-1]) == (PEERS, NETWORKS, PEERS)
     job_labels = resources["Job/kafka-apply"]["spec"]["template"]["metadata"]["labels"].items()
     assert admitted[9092][-1]["podSelector"]["matchLabels"].items() <= job_labels
     assert not admitted[9190][0]["podSelector"]["matchLabels"].items() <= job_labels

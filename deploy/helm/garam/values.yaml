@@ -12,6 +12,8 @@ image:
 # The name of the StatefulSet and the Service. Default: the release's name, and "-garam" unless it contains "garam".
 fullnameOverride: ""
 clusterDomain: cluster.local
+commonLabels: {}  # For the chart's resources and pods, but not the volumes.
+serviceAnnotations: {}  # For the Service of clients in Kubernetes.
 
 # Each broker's volume. Kubernetes does not allow changing these values.
 storage:
@@ -55,7 +57,7 @@ external:
   # LoadBalancer: its port, its class, and the networks that may connect.
   port: 9094
   loadBalancerClass: ""
-  sourceRanges: []
+  sourceRanges: []  # They do not restrict the node ports that Kubernetes also opens.
   trafficPolicy: Cluster  # With Local, brokers see the clients' addresses.
   annotations: {}
 
@@ -82,12 +84,13 @@ networkPolicy:
   enabled: true
   clients: []  # Port 9092.
   http: []  # Port 9644: metrics and the console.
+  external: []  # Port 9094, which pods can reach too. With external.trafficPolicy=Cluster, outside clients have the nodes' addresses.
 
 monitoring:
   # For the Prometheus Operator. With SASL, it adds the user prometheus.
   serviceMonitor:
     enabled: false
-    interval: 10s
+    interval: 10s  # The rules need at most 10s.
     labels: {}
     existingSecret: ""  # A Secret with username (prometheus) and password. Default: the chart generates it.
   rules:

@@ -7,17 +7,19 @@
 {{- if eq (int .Values.replicas) 2 -}}
   {{- fail "replicas: two brokers accept no writes while either is down: set 1, or at least 3" -}}
 {{- end -}}
-{{- range $label, $_ := .Values.podLabels -}}
-  {{- if regexMatch "^app.kubernetes.io/(name|instance|component)$" $label -}}
-    {{- fail (printf "podLabels: the chart selects its pods by %s: remove it" $label) -}}
+{{- range $value := list "commonLabels" "podLabels" -}}
+  {{- range $label, $_ := index $.Values $value -}}
+    {{- if regexMatch "^(app.kubernetes.io/(name|instance|component|managed-by)|helm.sh/chart)$" $label -}}
+      {{- fail (printf "%s: the chart manages the label %s: remove it" $value $label) -}}
+    {{- end -}}
   {{- end -}}
-{{- end -}}
-{{- if and .Values.monitoring.rules.enabled (not .Values.monitoring.serviceMonitor.enabled) -}}
-  {{- fail "monitoring.rules needs the labels of the chart's ServiceMonitor: set monitoring.serviceMonitor.enabled=true" -}}
 {{- end -}}
 {{- include "garam.checkSettings" . -}}
 {{- include "garam.checkSecurity" . -}}
+{{- include "garam.checkListenerSettings" . -}}
 {{- include "garam.checkExternal" . -}}
+{{- include "garam.checkNetworkPolicy" . -}}
+{{- include "garam.checkMonitoring" . -}}
 {{- include "garam.checkTopics" . -}}
 {{- include "garam.checkUsers" . -}}
 {{- include "garam.checkStorage" . -}}
@@ -48,7 +50,7 @@
   "sasl\\.enabled\\.mechanisms" "set sasl.mechanisms instead"
   "garam\\.peer\\.secret|listener\\.name\\.(internal|external)\\.plain\\.sasl\\.jaas\\.config" "set credentials.existingSecret or users instead"
   "ssl\\.((key|trust)store\\..*|key\\.location)" "set tls.existingSecret instead"
-  "ssl\\.client\\.auth" "the chart's Jobs have no certificates, so set listener.name.external.ssl.client.auth instead"
+  "(listener\\.name\\.internal\\.)?ssl\\.client\\.auth" "the chart's Jobs have no certificates, so set listener.name.external.ssl.client.auth instead"
   "garam\\.console\\.(mode|urls)" "set console instead" -}}
 {{- range $value := list "config" "secretConfig" -}}
   {{- range $key, $_ := index $.Values $value -}}
@@ -62,6 +64,9 @@
 {{- range $key, $_ := .Values.config -}}
   {{- if regexMatch "\\.(password|secret|jaas\\.config|auth\\.token|user\\.info|keystore\\.key|initial\\.users)$" $key -}}
     {{- fail (printf "config: %s is secret, and config is stored in a ConfigMap: put it in a Secret, and name that in secretConfig" $key) -}}
+  {{- end -}}
+  {{- if regexMatch "://[^/,\\s]*:[^/,\\s]*@" (index $.Values.config $key | toString) -}}
+    {{- fail (printf "config: the URL in %s has a password, and config is stored in a ConfigMap: remove it, and set the login in secretConfig" $key) -}}
   {{- end -}}
   {{- if hasKey ($.Values.secretConfig | default dict) $key -}}
     {{- fail (printf "%s is in both config and secretConfig: remove one" $key) -}}
@@ -95,7 +100,73 @@
 {{- end -}}
 {{- end -}}
 
+{{- /* A broker only warns about most of these, and then runs without the protection. */ -}}
+{{- define "garam.checkListenerSettings" -}}
+{{- with .Values -}}
+{{- $config := .config | default dict -}}
+{{- $usesTokens := and .sasl.enabled (has "OAUTHBEARER" .sasl.mechanisms) -}}
+{{- $hasKeySet := false -}}
+{{- range $key := keys $config (.secretConfig | default dict) | sortAlpha -}}
+  {{- if and (hasPrefix "listener.name." $key) (not (regexMatch "^listener\\.name\\.(internal|external|controller|garam_http)\\." $key)) -}}
+    {{- fail (printf "%s names no listener: the chart's are internal, external, controller and garam_http" $key) -}}
+  {{- end -}}
+  {{- if and (hasPrefix "listener.name.external." $key) (eq $.Values.external.type "None") -}}
+    {{- fail (printf "%s needs external.type=NodePort or external.type=LoadBalancer" $key) -}}
+  {{- end -}}
+  {{- range $part, $value := dict "ssl" "tls" "sasl" "sasl" -}}
+    {{- if and (regexMatch (printf "^(listener\\.name\\..+\\.|garam\\.)?%s\\." $part) $key) (not (index $.Values $value).enabled) -}}
+      {{- fail (printf "%s has no effect without %s.enabled=true" $key $value) -}}
+    {{- end -}}
+  {{- end -}}
+  {{- $usesTokens = or $usesTokens (hasSuffix ".oauthbearer.sasl.jaas.config" $key) -}}
+  {{- $hasKeySet = or $hasKeySet (and (hasSuffix "sasl.oauthbearer.jwks.endpoint.url" $key) (dig $key "secret" $config)) -}}
+{{- end -}}
+{{- if and $usesTokens (not $hasKeySet) -}}
+  {{- fail "OAUTHBEARER needs sasl.oauthbearer.jwks.endpoint.url in config: with unsigned tokens, every client could log in as admin" -}}
+{{- end -}}
+{{- $required := dict -}}
+{{- range list "external" "garam_http" -}}
+  {{- $_ := get $config (printf "listener.name.%s.ssl.client.auth" .) | toString | lower | eq "required" | set $required . -}}
+{{- end -}}
+{{- if and .console.enabled (not .sasl.enabled) $required.external (not $required.garam_http) -}}
+  {{- fail "outside clients need certificates, so the console needs a login too: set sasl.enabled=true, console.enabled=false, or listener.name.garam_http.ssl.client.auth=required in config" -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+
+{{- define "garam.checkNetworkPolicy" -}}
+{{- with .Values.networkPolicy -}}
+{{- if and (not .enabled) (or .clients .http .external) -}}
+  {{- fail "networkPolicy.clients, networkPolicy.http and networkPolicy.external need networkPolicy.enabled=true" -}}
+{{- end -}}
+{{- if and .clients (not $.Values.sasl.enabled) -}}
+  {{- if and $.Values.console.enabled (not .http) -}}
+    {{- fail "without SASL, every pod could use the console in spite of networkPolicy.clients: set networkPolicy.http too" -}}
+  {{- end -}}
+  {{- if and (ne $.Values.external.type "None") (not .external) -}}
+    {{- fail "without SASL, every pod could use port 9094 in spite of networkPolicy.clients: set networkPolicy.external too" -}}
+  {{- end -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+
+{{- define "garam.checkMonitoring" -}}
+{{- with .Values.monitoring -}}
+{{- if and .rules.enabled (not .serviceMonitor.enabled) -}}
+  {{- fail "monitoring.rules needs the labels of the chart's ServiceMonitor: set monitoring.serviceMonitor.enabled=true" -}}
+{{- end -}}
+{{- if and .rules.enabled (not (regexMatch "^([1-9]|10)s$" .serviceMonitor.interval)) -}}
+  {{- fail "monitoring.rules compares samples within 20 seconds: set monitoring.serviceMonitor.interval to at most 10s" -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+
 {{- define "garam.checkExternal" -}}
+{{- range append .Values.tls.extraNames .Values.external.host -}}
+  {{- if and (contains ":" .) (not (regexMatch "^([0-9A-Fa-f{}id]*:){2,}[0-9A-Fa-f.{}id]*$" .)) -}}
+    {{- fail (printf "%s is not a host name or an IP address: write external.host and tls.extraNames without a port" .) -}}
+  {{- end -}}
+{{- end -}}
 {{- with .Values.external -}}
 {{- if and (eq .type "None") (or .host .annotations) -}}
   {{- fail "external.host and external.annotations need external.type=NodePort or external.type=LoadBalancer" -}}

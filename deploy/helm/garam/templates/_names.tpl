@@ -21,7 +21,7 @@ labels:
   {{- include "garam.selector" $ | nindent 2 }}
   app.kubernetes.io/managed-by: {{ $.Release.Service }}
   helm.sh/chart: {{ print $.Chart.Name "-" $.Chart.Version | replace "+" "_" }}
-  {{- range $name, $value := first (slice . 2) }}
+  {{- range $name, $value := merge dict (first (slice . 2) | default dict) ($.Values.commonLabels | default dict) }}
   {{ $name | quote }}: {{ toJson $value }}
   {{- end }}
 {{- end -}}

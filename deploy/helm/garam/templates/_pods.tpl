@@ -4,7 +4,7 @@
 labels:
   {{- include "garam.selector" $ | nindent 2 }}
   app.kubernetes.io/component: {{ index . 1 }}
-  {{- range $name, $value := $.Values.podLabels }}
+  {{- range $name, $value := merge dict ($.Values.podLabels | default dict) ($.Values.commonLabels | default dict) }}
   {{ $name | quote }}: {{ toJson $value }}
   {{- end }}
 annotations: {{ merge (last .) ($.Values.podAnnotations | default dict) | toJson }}

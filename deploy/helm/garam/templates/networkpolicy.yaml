@@ -21,5 +21,8 @@ spec:
     {{- end }}
   {{- if ne .Values.external.type "None" }}
   - ports: [{port: 9094}]
+    {{- with .Values.networkPolicy.external }}
+    from: {{ toJson . }}
+    {{- end }}
   {{- end }}
 {{- end }}

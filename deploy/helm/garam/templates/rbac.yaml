@@ -38,21 +38,20 @@ automountServiceAccountToken: false
 
 {{- if .Values.racks.enabled }}
 {{- $clusterName := printf "%s:%s" .Release.Namespace $name | quote }}
+{{- $labels := merge (include "garam.selector" . | fromYaml) (.Values.commonLabels | default dict) }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
   name: {{ $clusterName }}
-  labels:
-    {{- include "garam.selector" . | nindent 4 }}
+  labels: {{ toJson $labels }}
 rules: [{apiGroups: [""], resources: [nodes], verbs: [get]}]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
   name: {{ $clusterName }}
-  labels:
-    {{- include "garam.selector" . | nindent 4 }}
+  labels: {{ toJson $labels }}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: {{ $clusterName }}}
 subjects: [{kind: ServiceAccount, name: {{ $name }}, namespace: {{ quote .Release.Namespace }}}]
 {{- end }}
