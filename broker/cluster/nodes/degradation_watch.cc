@@ -149,6 +149,11 @@ std::vector<std::string> DegradationWatch::Problems() const {
   return problems;
 }
 
+std::map<NodeId, NodeCondition> DegradationWatch::Conditions() const {
+  const MutexLock lock(mutex_);
+  return degraded_;
+}
+
 std::set<NodeId> DegradationWatch::HungNodes() const {
   std::set<NodeId> hung;
   const MutexLock lock(mutex_);

@@ -45,6 +45,8 @@ class DegradationWatch {
 
   // One line for each degraded node, and for each full disk.
   std::vector<std::string> Problems() const;
+  // The nodes that are degraded or have a full disk.
+  std::map<NodeId, NodeCondition> Conditions() const;
   std::set<NodeId> HungNodes() const;
   std::set<NodeId> FullNodes() const;
   // Why clients should prefer other brokers; empty if they need not. It contains no path.

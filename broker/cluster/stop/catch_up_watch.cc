@@ -72,7 +72,11 @@ bool CatchUpWatch::Step() {
   }
   if (!unvisited_.empty()) return true;
   if (behind_ > 0) {
-    EndPass(absl::StrCat("replicas that are still catching up: ", behind_));
+    const auto failed = std::ranges::count_if(
+        pending_, [&](RaftGroupId group) { return env_.leaders.HasFailed(self, group); });
+    EndPass(failed > 0 ? absl::StrCat("this broker cannot open or write ", failed,
+                                      " of its replicas: read its log")
+                       : absl::StrCat("replicas that are still catching up: ", behind_));
   } else {
     EndPass(IsVoterBeingReplaced() ? kBehindOnMetadata : "");
   }

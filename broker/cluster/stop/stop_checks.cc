@@ -59,8 +59,8 @@ class StopChecks::Round {
 
  private:
   void BeginDecision();
-  StopDecision::NodeState StateOfNode(NodeId node, const std::set<NodeId>& hung,
-                                      const std::set<NodeId>& full) const;
+  StopDecision::NodeState StateOfNode(NodeId node, const std::set<NodeId>& hung) const;
+  std::vector<NodeId> UnreachedBy(NodeId node, const NodeCondition& condition) const;
   std::optional<StopPhase> PhaseOf(NodeId node) const;
   size_t MinIsrOf(const TopicImage& topic) const;
   LeaderState CurrentState(RaftGroupId group) const;
@@ -85,17 +85,20 @@ class StopChecks::Round {
 void StopChecks::Round::BeginDecision() {
   const std::shared_ptr<const MetadataImage> image = env_.metadata.image();
   const std::set<NodeId> hung = env_.degradation.HungNodes();
-  std::set<NodeId> full = env_.degradation.FullNodes();
-  // Nodes with full disks must not wait for each other.
-  if (full.contains(node_)) full.clear();
   std::map<NodeId, StopDecision::Node> nodes;
   for (const auto& [node, registered] : image->nodes()) {
     // A new data directory responds before it is registered.
     const Incarnation reached = env_.nodes.IncarnationOf(node);
-    nodes[node] = {StateOfNode(node, hung, full),
+    nodes[node] = {StateOfNode(node, hung),
                    reached == Incarnation(0) ? registered->incarnation : reached,
                    registered->controller_only};
     if (PhaseOf(node) == StopPhase::kClaiming) claiming_.push_back(node);
+  }
+  for (const auto& [node, condition] : env_.degradation.Conditions()) {
+    const auto found = nodes.find(node);
+    if (found == nodes.end()) continue;
+    found->second.has_full_disk = !condition.full_directory.empty();
+    found->second.unreached = UnreachedBy(node, condition);
   }
   decision_.emplace(node_, std::move(nodes));
   decision_->AddMetadata(image->voters(), *quorum_);
@@ -133,15 +136,27 @@ StopVerdict StopChecks::Round::Verdict() const {
   return verdict;
 }
 
-StopDecision::NodeState StopChecks::Round::StateOfNode(NodeId node, const std::set<NodeId>& hung,
-                                                       const std::set<NodeId>& full) const {
+StopDecision::NodeState StopChecks::Round::StateOfNode(NodeId node,
+                                                       const std::set<NodeId>& hung) const {
   using enum StopDecision::NodeState;
   const std::optional<StopPhase> phase = PhaseOf(node);
   if (!phase || !env_.nodes.IsThere(node)) return kDown;
   if (CountsAsDown(*phase)) return kStopping;
   if (hung.contains(node)) return kHung;
-  if (full.contains(node)) return kFull;
   return env_.processes.HasJustStarted(node, began_) ? kJustStarted : kAvailable;
+}
+
+// At least one end of a broken link is degraded, although it may report its disk as the cause.
+std::vector<NodeId> StopChecks::Round::UnreachedBy(NodeId node,
+                                                   const NodeCondition& condition) const {
+  std::vector<NodeId> unreached;
+  if (condition.degradation == raft::Degradation::kNone) return unreached;
+  for (const NodeId other : env_.nodes.live()) {
+    if (other != node && std::ranges::count(condition.reached, other) == 0) {
+      unreached.push_back(other);
+    }
+  }
+  return unreached;
 }
 
 // Nothing for a peer that has not responded.

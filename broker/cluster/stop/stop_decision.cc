@@ -15,6 +15,15 @@ bool HasNode(const std::vector<ReplicaImage>& members, NodeId node) {
   return std::ranges::count(members, node, &ReplicaImage::node) > 0;
 }
 
+bool IsWitness(const PartitionImage& members, NodeId node) {
+  return members.witness && members.witness->node == node;
+}
+
+bool IsMember(const PartitionImage& members, NodeId node) {
+  return HasNode(members.replicas, node) || HasNode(members.target, node) ||
+         IsWitness(members, node);
+}
+
 // A witness is one more voter beside an even number of replicas, so it does not raise the majority.
 bool AcceptsWrites(size_t replicas, size_t in_sync, bool has_witness, size_t min_isr) {
   const size_t votes = in_sync + (has_witness && replicas % 2 == 0 ? 1 : 0);
@@ -71,7 +80,8 @@ void StopDecision::AddPartition(const std::string& topic, int32_t index,
   if (!may_block) return;
   std::string reason;
   if (reports.has_failed) {
-    reason = WhyOthersAreUnavailable(partition);
+    // The replica stores no writes, and the others may need the restart that repairs it.
+    if (NodeOf(stopping_).has_full_disk) reason = WhyOthersAreUnavailable(partition);
   } else if (state.leader == kNoNode) {
     reason = "it has no leader";
   } else if (state.isr_version == 0) {
@@ -84,8 +94,7 @@ void StopDecision::AddPartition(const std::string& topic, int32_t index,
 
 bool StopDecision::TakesPart(const Group& group) const {
   const PartitionImage& members = group.members;
-  return HasNode(members.replicas, stopping_) || HasNode(members.target, stopping_) ||
-         (members.witness && members.witness->node == stopping_) ||
+  return IsMember(members, stopping_) ||
          (HasNode(members.leaving, stopping_) && std::ranges::count(group.isr, stopping_) > 0);
 }
 
@@ -106,8 +115,9 @@ std::string StopDecision::WhyUnprotected(const Group& group) const {
 // lost disks, and the other members run but have not elected one.
 bool StopDecision::IsOfflineForGood(const PartitionImage& partition,
                                     const LeaderlessReports& reports) const {
-  const auto runs = [this](const ReplicaImage& member) {
-    return member.node == stopping_ || WhyNotCounted(member, /*is_behind=*/false) == nullptr;
+  const auto runs = [&](const ReplicaImage& member) {
+    return member.node == stopping_ ||
+           WhyNotCounted(partition, member, /*is_behind=*/false) == nullptr;
   };
   size_t lost = 0;
   for (const ReplicaImage& replica : partition.replicas) {
@@ -125,8 +135,8 @@ bool StopDecision::IsOfflineForGood(const PartitionImage& partition,
   return 2 * lost >= partition.replicas.size() && (!partition.witness || runs(*partition.witness));
 }
 
-// A failed replica stores no writes, and a restart may repair it. It ignores the ISR, because two
-// such replicas would otherwise wait for each other.
+// A replica on a full disk stores no writes, but still serves reads. It ignores the ISR, because
+// two such replicas would otherwise wait for each other.
 std::string StopDecision::WhyOthersAreUnavailable(const PartitionImage& partition) const {
   std::vector<NodeId> all;
   all.reserve(partition.replicas.size());
@@ -157,7 +167,7 @@ std::string StopDecision::WhyTooFew(const Group& group, const std::vector<Replic
   const char* why_missing = nullptr;
   const auto counts = [&](const ReplicaImage& member, bool is_behind) {
     if (member.node == stopping_) return false;
-    const char* const why = WhyNotCounted(member, is_behind);
+    const char* const why = WhyNotCounted(group.members, member, is_behind);
     if (why != nullptr && why_missing == nullptr) {
       missing = member.node;
       why_missing = why;
@@ -177,21 +187,30 @@ std::string StopDecision::WhyTooFew(const Group& group, const std::vector<Replic
 }
 
 // Null if the member can vote and store new entries.
-const char* StopDecision::WhyNotCounted(const ReplicaImage& member, bool is_behind) const {
-  const auto found = nodes_.find(member.node);
-  const Node node = found == nodes_.end() ? Node() : found->second;
+const char* StopDecision::WhyNotCounted(const PartitionImage& members, const ReplicaImage& member,
+                                        bool is_behind) const {
+  const Node& node = NodeOf(member.node);
   if (node.state == NodeState::kDown) return "is down";
   if (node.state == NodeState::kStopping) return "is stopping";
   if (node.state == NodeState::kHung) return "has a hung disk";
-  if (node.state == NodeState::kFull) return "has a full disk";
+  // Two replicas on full disks must not wait for each other. A witness needs no space to vote.
+  const bool stops_full_replica = NodeOf(stopping_).has_full_disk && !IsWitness(members, stopping_);
+  if (node.has_full_disk && !stops_full_replica) return "has a full disk";
+  // Both ends of a broken link stay in sync with a leader that reaches them.
+  const auto remains = [&](NodeId other) { return other != stopping_ && IsMember(members, other); };
+  if (std::ranges::any_of(node.unreached, remains)) return "cannot reach another replica";
   if (node.incarnation != member.incarnation) return "is still copying it";
   if (is_behind) return "is not in sync";
   return node.state == NodeState::kJustStarted ? "has just started" : nullptr;
 }
 
-std::string StopDecision::Describe(NodeId node, const char* condition) const {
+const StopDecision::Node& StopDecision::NodeOf(NodeId node) const {
   const auto found = nodes_.find(node);
-  const bool is_controller = found != nodes_.end() && found->second.is_controller;
+  return found == nodes_.end() ? unknown_node_ : found->second;
+}
+
+std::string StopDecision::Describe(NodeId node, const char* condition) const {
+  const bool is_controller = NodeOf(node).is_controller;
   return absl::StrCat(is_controller ? "controller " : "broker ", node.value(), " ", condition);
 }
 

@@ -28,13 +28,14 @@ class StopDecision {
     kDown,      // Or it has not responded.
     kStopping,  // Or it has claimed the next stop.
     kHung,
-    kFull,         // An idle replica stays in the ISR until its next append fails.
     kJustStarted,  // A leader's ISR may still describe its previous process.
   };
   struct Node {
     NodeState state = NodeState::kDown;
     Incarnation incarnation{};  // Of the running process.
     bool is_controller = false;
+    bool has_full_disk = false;  // An idle replica stays in the ISR until its next append fails.
+    std::vector<NodeId> unreached{};  // The running nodes with which it has no contact.
   };
   // What the replicas of one partition report about themselves.
   struct Reports {
@@ -69,11 +70,14 @@ class StopDecision {
   std::string WhyOthersAreUnavailable(const PartitionImage& partition) const;
   std::string WhyTooFew(const Group& group, const std::vector<ReplicaImage>& voters,
                         bool has_witness) const;
-  const char* WhyNotCounted(const ReplicaImage& member, bool is_behind) const;
+  const char* WhyNotCounted(const PartitionImage& members, const ReplicaImage& member,
+                            bool is_behind) const;
+  const Node& NodeOf(NodeId node) const;
   std::string Describe(NodeId node, const char* condition) const;
 
   const NodeId stopping_;
   const std::map<NodeId, Node> nodes_;
+  const Node unknown_node_{};
   StopVerdict verdict_;
 };
 

@@ -1,11 +1,17 @@
 """can-stop, the wait after SIGTERM (garam.shutdown.wait.ms), and /serving."""
 import json
+import os
+import shutil
 import signal
+import subprocess
+import sys
 
 import pytest
 
 from support import garam_tools, layouts, releases, secure
 from support.cluster import PATIENCE, await_line, eventually
+from support.namespaces import private_network
+from support.paths import E2E, ROOT, python_environment
 from support.secure_http import basic, call
 from support.small_disks import give_small_disk, little_space
 from support.syscalls import delayed_syncs
@@ -247,6 +253,32 @@ def test_a_broker_whose_replica_has_failed_does_not_wait_for_another_such_broker
         eventually(both_have_failed, 30, "two failed replicas")
         assert made[2].terminate() == 0
         await_status(made, 3, "/admin/brokers/3/can-stop", 409, "broker 2 is down")
+
+
+def test_a_broker_whose_replica_has_failed_says_so_and_does_not_wait_for_a_rebuild_that_needs_it(cluster):
+    assert cluster[2].terminate() == 0
+    (log,) = cluster[2].data.rglob(f"{TOPIC}-0.*")
+    shutil.move(log, cluster[2].data.parent / "hidden")
+    log.touch()
+    cluster[2].start()
+    await_status(cluster, 2, "/serving", 503, "cannot open or write 1 of its replicas")
+    await_status(cluster, 1, "/admin/brokers/3/can-stop", 409, '"count":1,')
+    cluster[3].kill()
+    cluster[3].wipe()
+    cluster[3].start()
+    assert cluster[2].terminate() == 0
+    log.unlink()
+    shutil.move(cluster[2].data.parent / "hidden", log)
+    cluster[2].start()
+    cluster.wait_whole(TOPIC)
+
+
+@pytest.mark.long
+def test_a_broker_waits_while_the_other_two_cannot_reach_each_other(tmp_path):
+    scenario = E2E / "majority_loss" / "broken_link_scenario.py"
+    environment = {**python_environment(ROOT / "tests" / "nemesis"), "PATH": os.environ["PATH"] + ":/usr/sbin:/sbin"}
+    subprocess.run([*private_network(), sys.executable, scenario, tmp_path], env=environment, check=True,
+                   timeout=10 * SECONDS)
 
 
 def test_the_survivor_keeps_serving_even_after_a_restart(cluster):

@@ -37,6 +37,7 @@ class StopDecisionTest : public ::testing::Test {
   }
   void SetWitness(int node) { partition_.witness = Replicas({node}).front(); }
   void Set(int node, State state) { nodes_[NodeId(node)].state = state; }
+  void Fill(int node) { nodes_[NodeId(node)].has_full_disk = true; }
   void Wipe(int node) { nodes_[NodeId(node)].incarnation = Incarnation(2); }
   // The controller has registered the new data directory.
   void Repair(int node) {
@@ -165,7 +166,43 @@ TEST_F(StopDecisionTest, APartitionThatNeedsAllReplicasStillKeepsItsMajority) {
   EXPECT_EQ(Decide(2), "never: min.insync.replicas needs all of its 2 replicas");
 }
 
-TEST_F(StopDecisionTest, FailedReplicasTakeTurnsInsteadOfWaitingForEachOther) {
+TEST_F(StopDecisionTest, AFailedReplicaDoesNotWaitForARebuildThatNeedsIt) {
+  Wipe(3);
+  Repair(3);
+  state_.leader = kNoNode;
+  EXPECT_EQ(Decide(2), "it has no leader");
+  reports_.has_failed = true;
+  EXPECT_EQ(Decide(2), "yes");
+  Set(3, State::kDown);
+  EXPECT_EQ(Decide(2), "yes");
+}
+
+TEST_F(StopDecisionTest, TheRemainingMembersMustReachEachOther) {
+  nodes_[NodeId(1)].unreached = {NodeId(2), NodeId(5)};
+  EXPECT_EQ(Decide(3), "broker 1 cannot reach another replica");
+  EXPECT_EQ(DecideMetadata(3, {{1, 1000}, {2, 1000}, {3, 1000}}),
+            "broker 1 cannot reach another replica");
+  EXPECT_EQ(Decide(1), "yes");
+  EXPECT_EQ(Decide(2), "yes");
+  Place({1, 3});
+  SetWitness(5);
+  EXPECT_EQ(Decide(3), "broker 1 cannot reach another replica");
+}
+
+TEST_F(StopDecisionTest, AFullDiskCountsOnlyForAnotherReplicaOnAFullDisk) {
+  Fill(2);
+  EXPECT_EQ(Decide(3), "broker 2 has a full disk");
+  Fill(3);
+  EXPECT_EQ(Decide(3), "yes");
+  Place({1, 2});
+  SetWitness(3);
+  EXPECT_EQ(Decide(3), "broker 2 has a full disk");
+  EXPECT_EQ(Decide(2), "yes");
+}
+
+TEST_F(StopDecisionTest, ReplicasOnFullDisksTakeTurnsInsteadOfWaitingForEachOther) {
+  Fill(2);
+  Fill(3);
   SetIsr({1});
   EXPECT_EQ(Decide(2), "broker 3 is not in sync");
   reports_.has_failed = true;
