@@ -23,6 +23,14 @@ spec:
       {{- include "garam.adminPod" (list $ (index . 3) (last .)) | nindent 6 }}
 {{- end -}}
 
+{{- /* Under another name, the next Job would find no installed revision, and the brokers would get empty volumes. */ -}}
+{{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items }}
+  {{- $selected := .spec.selector.matchLabels | default dict | toJson }}
+  {{- if and (eq $selected (include "garam.brokerSelector" $ | fromYaml | toJson)) (ne .metadata.name (include "garam.name" $)) }}
+    {{- fail (printf "the volumes are named after the StatefulSet, so it cannot be renamed: set fullnameOverride=%s" .metadata.name) }}
+  {{- end }}
+{{- end }}
+
 {{- /* This Job runs the script of the installed revision. Argo CD also runs it before the installation. */ -}}
 {{- $prepare := printf "[[ ! -e /chart/prepare.sh ]] || exec bash /chart/prepare.sh %d '%s' %s" (int .Values.replicas) (include "garam.security" .) (include "garam.podChecksum" .) }}
 {{- include "garam.job" (list . "prepare" "pre-upgrade,pre-rollback" (list "bash" "-c" $prepare) (list "optional")) }}
