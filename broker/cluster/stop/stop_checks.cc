@@ -100,6 +100,8 @@ void StopChecks::Round::BeginDecision() {
     found->second.has_full_disk = !condition.full_directory.empty();
     found->second.unreached = UnreachedBy(node, condition);
   }
+  // The condition is updated only with the next heartbeat, and never with garam.degraded.ms=0.
+  if (env_.leaders.LacksSpace(node_)) nodes[node_].has_full_disk = true;
   decision_.emplace(node_, std::move(nodes));
   decision_->AddMetadata(image->voters(), *quorum_);
   default_min_isr_ = static_cast<size_t>(

@@ -238,8 +238,9 @@ def test_a_broker_with_a_full_disk_does_not_count_although_it_is_in_sync(make_cl
     assert made[1].wait(SECONDS) == 0
 
 
-def test_a_broker_whose_replica_has_failed_does_not_wait_for_another_such_broker(make_cluster):
-    made = make_cluster(3, {WAIT: -1})
+@pytest.mark.parametrize("degraded_ms", [2000, 0])
+def test_a_broker_whose_replica_has_failed_does_not_wait_for_another_such_broker(make_cluster, degraded_ms):
+    made = make_cluster(3, {WAIT: -1, "garam.degraded.ms": degraded_ms})
     for node in 2, 3:
         give_small_disk(made[node])
     with_http(made).start().create_topic(TOPIC, 1, 3)
@@ -252,7 +253,7 @@ def test_a_broker_whose_replica_has_failed_does_not_wait_for_another_such_broker
     with little_space(made[2]), little_space(made[3]):
         eventually(both_have_failed, 30, "two failed replicas")
         assert made[2].terminate() == 0
-        await_status(made, 3, "/admin/brokers/3/can-stop", 409, "broker 2 is down")
+        await_status(made, 3, "/admin/brokers/3/can-stop", 409, f"{TOPIC}-0: broker 2 is down")
 
 
 def test_a_broker_whose_replica_has_failed_says_so_and_does_not_wait_for_a_rebuild_that_needs_it(cluster):
