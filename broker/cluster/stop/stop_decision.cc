@@ -30,6 +30,12 @@ bool AcceptsWrites(size_t replicas, size_t in_sync, bool has_witness, size_t min
   return votes > replicas / 2 && in_sync >= std::min(min_isr, replicas);
 }
 
+std::string WhyUnprotected(size_t replicas, size_t min_isr) {
+  if (replicas == 1) return "it has only one replica";
+  if (min_isr < replicas) return "it has two replicas and no witness";
+  return absl::StrCat("min.insync.replicas needs all of its ", replicas, " replicas");
+}
+
 void AddObstacle(StopObstacles& obstacles, const std::string& topic, int32_t index,
                  std::string reason) {
   if (++obstacles.count > StopObstacles::kExamplesMax) return;
@@ -54,7 +60,7 @@ void StopDecision::AddMetadata(const std::vector<FormationVoter>& voters,
   }
   const Group group{members, 1, current};
   if (!TakesPart(group)) return;
-  if (!WhyUnprotected(group).empty()) {
+  if (!CanEverTolerateStop(members, 1)) {
     const bool is_single = members.destination().size() == 1;
     AddObstacle(verdict_.unprotected, "", 0,
                 is_single ? "it has only one voter" : "it has only two voters");
@@ -68,16 +74,19 @@ void StopDecision::AddPartition(const std::string& topic, int32_t index,
                                 const LeaderState& state, const Reports& reports) {
   Group group{partition, min_isr, state.isr};
   if (!TakesPart(group)) return;
-  std::string never = WhyUnprotected(group);
-  // A partition that must reject acks=all during the stop can still keep its leader.
-  if (!never.empty()) group.min_isr = 1;
-  bool may_block = WhyUnprotected(group).empty();
-  if (may_block && state.leader == kNoNode && IsOfflineForGood(partition, reports.leaderless)) {
-    never = "it is offline, because the disks of too many replicas are lost";
-    may_block = false;
+  const bool can_keep_leader = CanEverTolerateStop(partition, 1);
+  if (can_keep_leader && state.leader == kNoNode &&
+      IsOfflineForGood(partition, reports.leaderless)) {
+    return AddObstacle(verdict_.unprotected, topic, index,
+                       "it is offline, because the disks of too many replicas are lost");
   }
-  if (!never.empty()) AddObstacle(verdict_.unprotected, topic, index, std::move(never));
-  if (!may_block) return;
+  if (!CanEverTolerateStop(partition, min_isr)) {
+    AddObstacle(verdict_.unprotected, topic, index,
+                WhyUnprotected(partition.destination().size(), min_isr));
+    if (!can_keep_leader) return;
+    // The partition must reject acks=all during the stop, but it need not lose its leader.
+    group.min_isr = 1;
+  }
   std::string reason;
   if (reports.has_failed) {
     // The replica stores no writes, and the others may need the restart that repairs it.
@@ -99,16 +108,10 @@ bool StopDecision::TakesPart(const Group& group) const {
 }
 
 // A move in progress may end this state, so only its target counts.
-std::string StopDecision::WhyUnprotected(const Group& group) const {
-  const std::vector<ReplicaImage>& replicas = group.members.destination();
-  const size_t count = replicas.size();
-  if (!HasNode(replicas, stopping_) ||
-      AcceptsWrites(count, count - 1, group.members.witness.has_value(), group.min_isr)) {
-    return "";
-  }
-  if (count == 1) return "it has only one replica";
-  if (group.min_isr < count) return "it has two replicas and no witness";
-  return absl::StrCat("min.insync.replicas needs all of its ", count, " replicas");
+bool StopDecision::CanEverTolerateStop(const PartitionImage& members, size_t min_isr) const {
+  const std::vector<ReplicaImage>& replicas = members.destination();
+  return !HasNode(replicas, stopping_) ||
+         AcceptsWrites(replicas.size(), replicas.size() - 1, members.witness.has_value(), min_isr);
 }
 
 // Whether only an operator can give the partition a leader: half or more of its replicas are on
@@ -193,15 +196,23 @@ const char* StopDecision::WhyNotCounted(const PartitionImage& members, const Rep
   if (node.state == NodeState::kDown) return "is down";
   if (node.state == NodeState::kStopping) return "is stopping";
   if (node.state == NodeState::kHung) return "has a hung disk";
-  // Two replicas on full disks must not wait for each other. A witness needs no space to vote.
-  const bool stops_full_replica = NodeOf(stopping_).has_full_disk && !IsWitness(members, stopping_);
-  if (node.has_full_disk && !stops_full_replica) return "has a full disk";
-  // Both ends of a broken link stay in sync with a leader that reaches them.
-  const auto remains = [&](NodeId other) { return other != stopping_ && IsMember(members, other); };
-  if (std::ranges::any_of(node.unreached, remains)) return "cannot reach another replica";
+  if (node.has_full_disk && !IgnoresFullDisks(members)) return "has a full disk";
+  if (!ReachesRemainingMembers(members, node)) return "cannot reach another replica";
   if (node.incarnation != member.incarnation) return "is still copying it";
   if (is_behind) return "is not in sync";
   return node.state == NodeState::kJustStarted ? "has just started" : nullptr;
+}
+
+// Two replicas on full disks must not wait for each other. A witness on a full disk may still be
+// needed, because it stores no records.
+bool StopDecision::IgnoresFullDisks(const PartitionImage& members) const {
+  return NodeOf(stopping_).has_full_disk && !IsWitness(members, stopping_);
+}
+
+// Both ends of a broken link stay in sync with a leader that reaches them.
+bool StopDecision::ReachesRemainingMembers(const PartitionImage& members, const Node& node) const {
+  return std::ranges::none_of(
+      node.unreached, [&](NodeId other) { return other != stopping_ && IsMember(members, other); });
 }
 
 const StopDecision::Node& StopDecision::NodeOf(NodeId node) const {

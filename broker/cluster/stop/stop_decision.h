@@ -64,7 +64,7 @@ class StopDecision {
   };
 
   bool TakesPart(const Group& group) const;
-  std::string WhyUnprotected(const Group& group) const;
+  bool CanEverTolerateStop(const PartitionImage& members, size_t min_isr) const;
   bool IsOfflineForGood(const PartitionImage& partition, const LeaderlessReports& reports) const;
   std::string WhyBlocked(const Group& group) const;
   std::string WhyOthersAreUnavailable(const PartitionImage& partition) const;
@@ -72,6 +72,8 @@ class StopDecision {
                         bool has_witness) const;
   const char* WhyNotCounted(const PartitionImage& members, const ReplicaImage& member,
                             bool is_behind) const;
+  bool IgnoresFullDisks(const PartitionImage& members) const;
+  bool ReachesRemainingMembers(const PartitionImage& members, const Node& node) const;
   const Node& NodeOf(NodeId node) const;
   std::string Describe(NodeId node, const char* condition) const;
 
