@@ -87,8 +87,11 @@ void StopDecision::AddPartition(const std::string& topic, int32_t index,
     // The partition must reject acks=all during the stop, but it need not lose its leader.
     group.min_isr = 1;
   }
+  // A witness can still report the failure of a replica that it had earlier.
+  const bool is_only_witness =
+      IsWitness(partition, stopping_) && !HasNode(partition.replicas, stopping_);
   std::string reason;
-  if (reports.has_failed) {
+  if (reports.has_failed && !is_only_witness) {
     // The replica stores no writes, and the others may need the restart that repairs it.
     if (NodeOf(stopping_).has_full_disk) reason = WhyOthersAreUnavailable(partition);
   } else if (state.leader == kNoNode) {

@@ -177,6 +177,15 @@ TEST_F(StopDecisionTest, AFailedReplicaDoesNotWaitForARebuildThatNeedsIt) {
   EXPECT_EQ(Decide(2), "yes");
 }
 
+TEST_F(StopDecisionTest, AWitnessIsNeededAlthoughItsFormerReplicaHasFailed) {
+  Place({1, 3});
+  SetWitness(2);
+  reports_.has_failed = true;
+  EXPECT_EQ(Decide(2), "yes");
+  Set(3, State::kDown);
+  EXPECT_EQ(Decide(2), "broker 3 is down");
+}
+
 TEST_F(StopDecisionTest, TheRemainingMembersMustReachEachOther) {
   nodes_[NodeId(1)].unreached = {NodeId(2), NodeId(5)};
   EXPECT_EQ(Decide(3), "broker 1 cannot reach another replica");
