@@ -165,14 +165,14 @@ TEST_F(LetterSchemaIdTest, OnlyACopiedKeyOrValueHasASchemaId) {
 }
 
 TEST_F(DeadLetterBatchTest, SchemaIdsCountTowardsTheSizeOfABatch) {
-  constexpr size_t kRecords = 500;
+  constexpr size_t kCopied = 500;
   const std::string id(1024, 'x');
   const std::vector<HeaderView> headers{{"__value_schema_id", id}};
   std::string batch(RecordBatchView::kHeaderBytes, '\0');
-  for (size_t i = 0; i < kRecords; ++i) AppendRecord(batch, i, "k", "v", headers);
-  FinishBatch(batch, kRecords, 0);
-  request_.records = SourceRecords{{Bytes::Take(std::move(batch))}, Offset(kRecords)};
-  Wait(0, kRecords - 1);
+  for (size_t i = 0; i < kCopied; ++i) AppendRecord(batch, i, "k", "v", headers);
+  FinishBatch(batch, kCopied, 0);
+  request_.records = SourceRecords{{Bytes::Take(std::move(batch))}, Offset(kCopied)};
+  Wait(0, kCopied - 1);
   Build();
   EXPECT_LE(batch_.bytes.size(), kLetterBatchBytes);
   EXPECT_GT(batch_.bytes.size(), kLetterBatchBytes / 2);
