@@ -125,10 +125,15 @@ void PartitionSet::GiveUp(RaftGroupId group, Leave why) {
 
 // What an older image took for a replica of this broker, another than a newer one may have here.
 void PartitionSet::ForgetLeft(RaftGroupId group, const ReplicaImage* here) {
-  std::lock_guard lock(mutex_);
-  auto found = entries_.find(group);
-  if (found == entries_.end() || !found->second.left) return;
-  if (here == nullptr || here->since != found->second.since) entries_.erase(found);
+  {
+    std::lock_guard lock(mutex_);
+    auto found = entries_.find(group);
+    if (found == entries_.end() || !found->second.left) return;
+    if (here != nullptr && here->since == found->second.since) return;
+    entries_.erase(found);
+  }
+  // The broker may have reported that it cannot open the replica.
+  options_.on_can_append(group, absl::OkStatus());
 }
 
 bool PartitionSet::IsAnother(RaftGroupId group, const ReplicaImage& here) const {

@@ -374,7 +374,7 @@ TEST_F(DiskTest, AReplicaThatFindsTheDiskFullIsOpenedOnceItHasSpace) {
   EXPECT_TRUE(in_sync(3));
 }
 
-TEST_F(DiskTest, EveryBrokerReportsAReplicaThatCannotBeOpened) {
+TEST_F(DiskTest, EveryBrokerReportsAReplicaThatCannotBeOpenedUntilItsTopicIsDeleted) {
   Fill(3);
   cluster().files(NodeId(2)).SetFaults(
       [](Call, const std::string& path) { return absl::StrContains(path, "/late-0.") ? EIO : 0; });
@@ -384,6 +384,12 @@ TEST_F(DiskTest, EveryBrokerReportsAReplicaThatCannotBeOpened) {
       return absl::StrContains(cluster().core(node).cluster_problem(),
                                "broker 2 cannot open or write 1 of its replicas");
     }));
+  }
+  BrokerCore& any = cluster().core(NodeId(1));
+  any.AskController(DeleteTopics{{any.image()->FindTopic("late")->id}},
+                    cluster().clock().Mono() + Millis(10000), 0, [](const auto&) {});
+  for (const NodeId node : {NodeId(1), NodeId(2), NodeId(3)}) {
+    EXPECT_TRUE(cluster().RunUntil([&] { return cluster().core(node).cluster_problem().empty(); }));
   }
 }
 
