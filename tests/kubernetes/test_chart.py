@@ -18,6 +18,8 @@ PEERS = [{"podSelector": {"matchLabels": {"app": "shop"}}}]
 NETWORKS = [{"ipBlock": {"cidr": "192.0.2.0/24"}}]
 CERTIFICATES = "listener.name.external.ssl.client.auth"
 KEY_SET = "sasl.oauthbearer.jwks.endpoint.url"
+OUTSIDE_TOKENS = {"listener.name.external.sasl.enabled.mechanisms": "OAUTHBEARER",
+                  f"listener.name.external.oauthbearer.{KEY_SET}": "https://example.com"}
 EVERYTHING = {
     "fullnameOverride": "kafka",
     "image": {"repository": "example.com/garam", "tag": "1", "pullSecrets": ["pull"]},
@@ -58,8 +60,9 @@ def render(values: Resource) -> dict[str, Resource]:
     return {f"{each['kind']}/{each['metadata']['name']}": each for each in yaml.safe_load_all(ended.stdout) if each}
 
 
-@pytest.mark.parametrize("values", [{}, OPEN, {"tls": {"enabled": False}}, EVERYTHING],
-                         ids=["defaults", "open", "no-tls", "everything"])
+@pytest.mark.parametrize("values", [{}, OPEN, {"tls": {"enabled": False}}, EVERYTHING,
+                                    NODE_PORTS | {"config": OUTSIDE_TOKENS}],
+                         ids=["defaults", "open", "no-tls", "everything", "outside-tokens"])
 def test_the_resources_are_valid(values: Resource) -> None:
     for resource in render(values).values():
         if not resource["apiVersion"].startswith("monitoring.coreos.com/"):
@@ -115,6 +118,14 @@ MISTAKES = [
     ({"sasl": {"mechanisms": ["PLAIN", "OAUTHBEARER"]}, "config": {KEY_SET: ""}}, "OAUTHBEARER needs"),
     ({"secretConfig": {"listener.name.internal.oauthbearer.sasl.jaas.config": {"name": "a", "key": "b"}}},
      "with unsigned tokens"),
+    (NODE_PORTS | {"config": OUTSIDE_TOKENS,
+                   "secretConfig": {"listener.name.internal.oauthbearer.sasl.jaas.config": {"name": "a", "key": "b"}}},
+     "also for the listener internal"),
+    (NODE_PORTS | {"config": OUTSIDE_TOKENS, "sasl": {"mechanisms": ["PLAIN", "OAUTHBEARER"]}},
+     "the listener internal: with unsigned"),
+    ({"config": {"sasl.server.callback.handler.class": "OAuthBearerUnsecuredValidatorCallbackHandler"}},
+     "accepts unsigned tokens"),
+    ({"config": {"listener.name.internal.sasl.enabled.mechanisms": "SCRAM-SHA-512"}}, "enabled.mechanisms: add PLAIN"),
     ({"config": {"garam.console.schema.registry.url": "https://a:b@example.com"}}, "has a password"),
     ({"external": {"type": "NodePort", "host": "kafka.example.com:443"}}, "without a port"),
     ({"networkPolicy": {"enabled": False, "clients": PEERS}}, "need networkPolicy.enabled=true"),

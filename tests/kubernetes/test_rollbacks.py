@@ -45,6 +45,15 @@ def test_a_rollback_restores_a_removed_user(single: Release) -> None:
     assert single.secret("garam-user-shop") == secret
 
 
+def test_a_rollback_keeps_a_changed_password(single: Release) -> None:
+    before, leaked = revision(single), single.secret("garam-user-shop")
+    single.kubectl("delete", "secret", "garam-user-shop")
+    single.deploy()
+    changed = single.secret("garam-user-shop")
+    single.helm("rollback", "garam", before, "--wait")
+    assert single.secret("garam-user-shop") == changed != leaked
+
+
 def test_a_rollback_keeps_the_added_partitions_and_resets_the_settings(single: Release) -> None:
     before, short = revision(single), {"retention.ms": 60000}
     single.deploy(topics=[{"name": "first", "partitions": 2, "config": short}, {"name": "second", "config": short}])

@@ -17,6 +17,7 @@
 {{- include "garam.checkSettings" . -}}
 {{- include "garam.checkSecurity" . -}}
 {{- include "garam.checkListenerSettings" . -}}
+{{- include "garam.checkMechanisms" . -}}
 {{- include "garam.checkExternal" . -}}
 {{- include "garam.checkNetworkPolicy" . -}}
 {{- include "garam.checkMonitoring" . -}}
@@ -104,8 +105,6 @@
 {{- define "garam.checkListenerSettings" -}}
 {{- with .Values -}}
 {{- $config := .config | default dict -}}
-{{- $usesTokens := and .sasl.enabled (has "OAUTHBEARER" .sasl.mechanisms) -}}
-{{- $hasKeySet := false -}}
 {{- range $key := keys $config (.secretConfig | default dict) | sortAlpha -}}
   {{- if and (hasPrefix "listener.name." $key) (not (regexMatch "^listener\\.name\\.(internal|external|controller|garam_http)\\." $key)) -}}
     {{- fail (printf "%s names no listener: the chart's are internal, external, controller and garam_http" $key) -}}
@@ -118,11 +117,6 @@
       {{- fail (printf "%s has no effect without %s.enabled=true" $key $value) -}}
     {{- end -}}
   {{- end -}}
-  {{- $usesTokens = or $usesTokens (hasSuffix ".oauthbearer.sasl.jaas.config" $key) -}}
-  {{- $hasKeySet = or $hasKeySet (and (hasSuffix "sasl.oauthbearer.jwks.endpoint.url" $key) (dig $key "secret" $config)) -}}
-{{- end -}}
-{{- if and $usesTokens (not $hasKeySet) -}}
-  {{- fail "OAUTHBEARER needs sasl.oauthbearer.jwks.endpoint.url in config: with unsigned tokens, every client could log in as admin" -}}
 {{- end -}}
 {{- $required := dict -}}
 {{- range list "external" "garam_http" -}}
@@ -131,6 +125,31 @@
 {{- if and .console.enabled (not .sasl.enabled) $required.external (not $required.garam_http) -}}
   {{- fail "outside clients need certificates, so the console needs a login too: set sasl.enabled=true, console.enabled=false, or listener.name.garam_http.ssl.client.auth=required in config" -}}
 {{- end -}}
+{{- end -}}
+{{- end -}}
+
+{{- /* A listener's own key replaces the general one, so each listener is checked by itself. */ -}}
+{{- define "garam.checkMechanisms" -}}
+{{- $settings := dict -}}
+{{- range $key, $_ := .Values.secretConfig -}}{{- $_ := set $settings $key "secret" -}}{{- end -}}
+{{- range $key, $value := .Values.config -}}
+  {{- $_ := toString $value | trim | set $settings $key -}}
+  {{- if and (hasSuffix "sasl.server.callback.handler.class" $key) (contains "Unsecured" (toString $value)) -}}
+    {{- fail (printf "config: %s accepts unsigned tokens, so every client could log in as admin: remove it" $key) -}}
+  {{- end -}}
+{{- end -}}
+{{- if not (dig "listener.name.internal.sasl.enabled.mechanisms" "PLAIN" $settings | regexMatch "PLAIN|^secret$") -}}
+  {{- fail "listener.name.internal.sasl.enabled.mechanisms: add PLAIN, with which admin logs in" -}}
+{{- end -}}
+{{- $url := "sasl.oauthbearer.jwks.endpoint.url" -}}
+{{- range $listener, $hasGeneralMechanisms := dict "internal" true "external" (ne .Values.external.type "None") "controller" false "garam_http" false -}}
+  {{- $prefix := printf "listener.name.%s." $listener -}}
+  {{- $general := ternary (join "," $.Values.sasl.mechanisms) "" (and $hasGeneralMechanisms $.Values.sasl.enabled) -}}
+  {{- $offered := dig (print $prefix "sasl.enabled.mechanisms") $general $settings | contains "OAUTHBEARER" -}}
+  {{- $keySet := dig (print $prefix "oauthbearer." $url) (dig (print $prefix $url) (get $settings $url) $settings) $settings -}}
+  {{- if and (not $keySet) (or $offered (hasKey $settings (print $prefix "oauthbearer.sasl.jaas.config"))) -}}
+    {{- fail (printf "OAUTHBEARER needs %s in config, also for the listener %s: with unsigned tokens, every client could log in as admin" $url $listener) -}}
+  {{- end -}}
 {{- end -}}
 {{- end -}}
 

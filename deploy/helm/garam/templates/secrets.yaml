@@ -2,7 +2,7 @@
 brokers share are immutable, so that a tool without `lookup` fails instead of replacing them. */ -}}
 {{- $name := include "garam.name" . -}}
 
-{{- /* (list $ SUFFIX DATA IMMUTABLE) */ -}}
+{{- /* (list $ SUFFIX DATA) */ -}}
 {{- define "garam.secret" }}
 ---
 apiVersion: v1
@@ -10,7 +10,7 @@ kind: Secret
 metadata:
   {{- include "garam.metadata" (slice . 0 2) | nindent 2 }}
   annotations: {helm.sh/resource-policy: keep}
-immutable: {{ last . }}
+immutable: true
 data: {{ index . 2 | toJson }}
 {{- end -}}
 
@@ -20,20 +20,25 @@ data: {{ index . 2 | toJson }}
 {{- $authority := genCA (print $name " authority") 3650 }}
 {{- $data = dict "tls.crt" (b64enc $authority.Cert) "tls.key" (b64enc $authority.Key) }}
 {{- end }}
-{{- include "garam.secret" (list . "-authority" $data true) }}
-{{- include "garam.secret" (list . "-ca" (dict "ca.crt" (index $data "tls.crt")) true) }}
+{{- include "garam.secret" (list . "-authority" $data) }}
+{{- include "garam.secret" (list . "-ca" (dict "ca.crt" (index $data "tls.crt"))) }}
 {{- end }}
 
 {{- if and (include "garam.isSecured" .) (not .Values.credentials.existingSecret) }}
 {{- $new := dict "admin-password" (randAlphaNum 32 | b64enc) "peer-secret" (randAlphaNum 48 | b64enc) }}
 {{- $data := (lookup "v1" "Secret" .Release.Namespace (print $name "-credentials")).data | default $new }}
-{{- include "garam.secret" (list . "-credentials" $data true) }}
+{{- include "garam.secret" (list . "-credentials" $data) }}
 {{- end }}
 
+{{- /* A hook creates a user's Secret once. If the Secret were part of a revision, a rollback would restore an old password. */ -}}
 {{- range include "garam.users" . | fromJsonArray }}
-{{- if not .existingSecret }}
-{{- $before := lookup "v1" "Secret" $.Release.Namespace (include "garam.userSecret" (list $ .)) }}
-{{- $password := dig "data" "password" "" $before | default (randAlphaNum 32 | b64enc) }}
-{{- include "garam.secret" (list $ (print "-user-" .name) (dict "username" (b64enc .name) "password" $password) false) }}
+{{- if not (or .existingSecret (lookup "v1" "Secret" $.Release.Namespace (include "garam.userSecret" (list $ .)))) }}
+---
+apiVersion: v1
+kind: Secret
+metadata:
+  {{- include "garam.metadata" (list $ (print "-user-" .name)) | nindent 2 }}
+  annotations: {helm.sh/hook: "pre-install,pre-upgrade"}
+data: {{ dict "username" (b64enc .name) "password" (randAlphaNum 32 | b64enc) | toJson }}
 {{- end }}
 {{- end }}
