@@ -105,10 +105,11 @@ def test_the_job_that_fills_a_new_broker_yields_to_a_drain(release: Release) -> 
         raising = pool.submit(release.refusal, replicas=4)
         wait(lambda: "adding: 3" in release.inside("kafka-reassign-partitions", "--bootstrap-server", release.bootstrap,
                                                 "--list").stdout, "a partition is moving")
-        release.garam("cluster", "drain", 3)
+        # The drain may redirect the move to a broker that has no copy yet, and the throttle would hold that back too.
+        release.garam("cluster", "drain", 3, "--no-wait")
+        throttle(release, *brokers, "--delete-config", "leader.replication.throttled.rate")
         assert "the moves were cancelled" in raising.result()
     assert release.brokers()[3]["replicas"] == 0
-    throttle(release, *brokers, "--delete-config", "leader.replication.throttled.rate")
 
 
 def test_an_installation_with_too_few_brokers_says_so(release: Release) -> None:
