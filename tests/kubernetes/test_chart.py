@@ -20,6 +20,8 @@ CERTIFICATES = "listener.name.external.ssl.client.auth"
 KEY_SET = "sasl.oauthbearer.jwks.endpoint.url"
 OUTSIDE_TOKENS = {"listener.name.external.sasl.enabled.mechanisms": "OAUTHBEARER",
                   f"listener.name.external.oauthbearer.{KEY_SET}": "https://example.com"}
+INSIDE_KEY_SET = {f"listener.name.internal.{KEY_SET}": "https://example.com"}
+TOKENS = {"sasl": {"mechanisms": ["PLAIN", "OAUTHBEARER"]}}
 EVERYTHING = {
     "fullnameOverride": "kafka",
     "image": {"repository": "example.com/garam", "tag": "1", "pullSecrets": ["pull"]},
@@ -61,8 +63,8 @@ def render(values: Resource) -> dict[str, Resource]:
 
 
 @pytest.mark.parametrize("values", [{}, OPEN, {"tls": {"enabled": False}}, EVERYTHING,
-                                    NODE_PORTS | {"config": OUTSIDE_TOKENS}],
-                         ids=["defaults", "open", "no-tls", "everything", "outside-tokens"])
+                                    NODE_PORTS | {"config": OUTSIDE_TOKENS}, TOKENS | {"config": INSIDE_KEY_SET}],
+                         ids=["defaults", "open", "no-tls", "everything", "outside-tokens", "inside-tokens"])
 def test_the_resources_are_valid(values: Resource) -> None:
     for resource in render(values).values():
         if not resource["apiVersion"].startswith("monitoring.coreos.com/"):
@@ -123,6 +125,10 @@ MISTAKES = [
      "also for the listener internal"),
     (NODE_PORTS | {"config": OUTSIDE_TOKENS, "sasl": {"mechanisms": ["PLAIN", "OAUTHBEARER"]}},
      "the listener internal: with unsigned"),
+    (TOKENS | {"config": INSIDE_KEY_SET | {"listener.name.garam_http.sasl.oauthbearer.sub.claim.name": "name"}},
+     "also for the listener garam_http"),
+    (TOKENS | NODE_PORTS | {"config": INSIDE_KEY_SET | {"listener.name.external.sasl.enabled.mechanisms": ""}},
+     "also for the listener external"),
     ({"config": {"sasl.server.callback.handler.class": "OAuthBearerUnsecuredValidatorCallbackHandler"}},
      "accepts unsigned tokens"),
     ({"config": {"listener.name.internal.sasl.enabled.mechanisms": "SCRAM-SHA-512"}}, "enabled.mechanisms: add PLAIN"),

@@ -142,10 +142,12 @@
   {{- fail "listener.name.internal.sasl.enabled.mechanisms: add PLAIN, with which admin logs in" -}}
 {{- end -}}
 {{- $url := "sasl.oauthbearer.jwks.endpoint.url" -}}
-{{- range $listener, $hasGeneralMechanisms := dict "internal" true "external" (ne .Values.external.type "None") "controller" false "garam_http" false -}}
+{{- /* The HTTP listener has the logins of the internal one, unless it has a SASL key of its own. */ -}}
+{{- $httpHasOwnKey := keys $settings | join " " | regexMatch "listener\\.name\\.garam_http\\.(\\S+\\.)?sasl\\." -}}
+{{- range $listener, $hasGeneralMechanisms := dict "internal" true "external" (ne .Values.external.type "None") "controller" false "garam_http" $httpHasOwnKey -}}
   {{- $prefix := printf "listener.name.%s." $listener -}}
   {{- $general := ternary (join "," $.Values.sasl.mechanisms) "" (and $hasGeneralMechanisms $.Values.sasl.enabled) -}}
-  {{- $offered := dig (print $prefix "sasl.enabled.mechanisms") $general $settings | contains "OAUTHBEARER" -}}
+  {{- $offered := get $settings (print $prefix "sasl.enabled.mechanisms") | default $general | contains "OAUTHBEARER" -}}
   {{- $keySet := dig (print $prefix "oauthbearer." $url) (dig (print $prefix $url) (get $settings $url) $settings) $settings -}}
   {{- if and (not $keySet) (or $offered (hasKey $settings (print $prefix "oauthbearer.sasl.jaas.config"))) -}}
     {{- fail (printf "OAUTHBEARER needs %s in config, also for the listener %s: with unsigned tokens, every client could log in as admin" $url $listener) -}}
