@@ -54,15 +54,12 @@ TEST_F(PageCacheTest, ARangeIsCachedOnlyIfAllOfItsPagesAreAndAMissChangesTheVers
   EXPECT_FALSE(IsPageCached(path_, kHalf)) << "none of these calls may read from the disk";
 }
 
-TEST_F(PageCacheTest, APrefetchChangesTheVersionSoThatTheFollowingReadDoesNot) {
+TEST_F(PageCacheTest, APrefetchLoadsItsPagesAndChangesTheVersionFromItsPositionOn) {
   if (!EvictFrom(path_, kHalf)) GTEST_SKIP() << kCannotEvict;
   file_->Prefetch(kHalf, kHalf / 2);
-  const uint64_t version = file_->CacheVersion().value();
+  EXPECT_TRUE(IsPageCached(path_, kHalf));
+  EXPECT_TRUE(IsPageCached(path_, kHalf + kHalf / 2 - 4096));
   EXPECT_EQ(file_->ChangedFrom(0), kHalf);
-  std::string bytes(kHalf / 2, '\0');
-  EXPECT_EQ(file_->TryRead(kHalf, bytes.data(), bytes.size()).value(), bytes.size());
-  EXPECT_TRUE(bytes == content_.substr(kHalf, bytes.size()));
-  EXPECT_EQ(file_->CacheVersion(), version);
 }
 
 TEST_F(PageCacheTest, TrySendSendsWhatTheSocketTakes) {
