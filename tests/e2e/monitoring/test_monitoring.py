@@ -267,11 +267,14 @@ def test_a_transaction_is_open(situation):
 def test_a_group_keeps_rebalancing(situation):
     cluster, watcher = situation
     cluster.create_topic("restless", 1)
-    write(cluster, "restless", 20, age=0)
-    read(cluster, "restless", "restless", 1)
-    eventually(lambda: watcher.query('garam_group_rebalances_total{group="restless"}'), what="a first count", pause=0.1)
-    for _ in range(15):
+
+    # One burst is not enough: Prometheus misses all rebalances before its first scrape of a new coordinator.
+    def rebalance_until_it_fires():
+        write(cluster, "restless", 1, age=0)
         read(cluster, "restless", "restless", 1)
+        return "GroupKeepsRebalancing" in watcher.firing()
+
+    eventually(rebalance_until_it_fires, 30)
     await_alerts(watcher, {"GroupKeepsRebalancing"})
 
 
