@@ -2,13 +2,18 @@
 import re
 import sys
 
+import confluent_kafka
+import kafka
 import pytest
 
 from support.manual import source_shell, tour
 from support.paths import ROOT
 from support.shell import commands_of
 
-FLOWS = '$ before=$(cat consumer-*.log | wc -l)\n~ test "$(cat consumer-*.log | wc -l)" -gt $((before + 2))'
+PAGE = (ROOT / "docs/tutorial.md").read_text()
+PROGRAMS = dict(re.findall(r"Save this as `(.*?)`.*?```python\n(.*?)```", PAGE, re.DOTALL))
+RECORDS = "$(cat consumer-*.log | grep -c ^partition)"
+FLOWS = f"$ before={RECORDS}\n~ test {RECORDS} -gt $((before + 2))"
 # The steps that docs/tutorial.md gives in prose, by the beginning of the command that follows them.
 PROSE = {
     "kafka-consumer-groups": "$ for n in 1 2 3; do python consumer.py &> consumer-$n.log & done\n…\n"
@@ -25,10 +30,9 @@ REPLACED = {"python3 -m venv": f"alias python={sys.executable}", "./dev cluster 
 
 def main_tutorial(directory):
     """Saves the page's programs, and returns its session. Every command must succeed, with any output."""
-    page = (ROOT / "docs/tutorial.md").read_text()
-    for name, program in re.findall(r"Save this as `(.*?)`.*?```python\n(.*?)```", page, re.DOTALL):
+    for name, program in PROGRAMS.items():
         (directory / name).write_text(program)
-    script = "".join(re.findall(r"```sh\n(.*?)```", page, re.DOTALL)).replace("\\\n", "").replace("|\n", "|")
+    script = "".join(re.findall(r"```sh\n(.*?)```", PAGE, re.DOTALL)).replace("\\\n", "").replace("|\n", "|")
     assert all(f"\n{start}" in script for start in PROSE | REPLACED)
     session = []
     for line in re.findall(r"^[^#\n].*", script, re.MULTILINE):
@@ -48,3 +52,28 @@ def test_the_tutorials_work_in_a_row(tmp_path):
         for session in (tour("README.md"), main_tutorial(tmp_path), on_running_cluster("docs/share-groups.md"),
                         on_running_cluster("docs/recovery.md"), tour("docs/security.md")):
             shell.play(commands_of(session))
+
+
+def test_the_tutorials_consumer_continues_after_a_connection_error(three, monkeypatch, capsys):
+    """kafka-python raises the error only in some outages, so this test injects it."""
+    three.create_topic("events", 1)
+    producer = confluent_kafka.Producer({"bootstrap.servers": three.bootstrap()})
+    producer.produce("events", b'"first"')
+    assert producer.flush(30) == 0
+    real_poll = kafka.KafkaConsumer.poll
+
+    def fail(*_, **__):
+        raise kafka.errors.KafkaConnectionError
+
+    def poll(consumer, **options):
+        return real_poll(consumer, **options | {"timeout_ms": 60_000})
+
+    def press_ctrl_c(*_, **__):
+        raise KeyboardInterrupt
+
+    polls = iter([fail, poll, press_ctrl_c])
+    monkeypatch.setattr(kafka.KafkaConsumer, "poll", lambda consumer, **options: next(polls)(consumer, **options))
+    variables = {}
+    exec(re.sub(r"servers = .*", f"servers = {three.bootstrap()!r}", PROGRAMS["consumer.py"]), variables)
+    variables["producer"].close()
+    assert capsys.readouterr().out == "a broker is unreachable, retrying\npartition 0: first\n"

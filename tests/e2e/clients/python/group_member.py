@@ -61,8 +61,11 @@ def by_kafka_python(bootstrap, group, topic, settings):
     consumer.subscribe([topic], listener=Listener())
     try:
         while True:
-            # kafka-python 3.0.12 never reads when it is given its partitions just as a poll ends.
-            polled = consumer.poll(5000)
+            try:
+                # kafka-python 3.0.12 never reads when it is given its partitions just as a poll ends.
+                polled = consumer.poll(5000)
+            except kafka.errors.KafkaConnectionError:
+                continue  # The client asked a stopped broker for the coordinator.
             for records in polled.values():
                 for record in records:
                     say("read", record.partition, record.offset, record.value.decode())
