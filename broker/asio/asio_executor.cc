@@ -1,6 +1,7 @@
 #include "broker/asio/asio_executor.h"
 
 #include <pthread.h>
+#include <sys/eventfd.h>
 
 #include <algorithm>
 #include <boost/asio/post.hpp>
@@ -26,7 +27,11 @@ thread_local const ShardLoop* loop_of_thread = nullptr;
 
 // The hint 1 tells Asio that one thread runs the context, which spares it wake-ups.
 ShardLoop::ShardLoop(std::string name)
-    : name_(std::move(name)), context_(1), work_(context_.get_executor()), timer_(context_) {}
+    : name_(std::move(name)),
+      context_(1),
+      work_(context_.get_executor()),
+      wakeup_(context_, ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)),
+      timer_(context_) {}
 
 ShardLoop::~ShardLoop() { Stop(); }
 
@@ -38,6 +43,7 @@ void ShardLoop::Run() {
   pthread_setname_np(pthread_self(), name_.substr(0, 15).c_str());
   SetThreadPriority(ThreadPriority::kPrompt);
   loop_of_thread = this;
+  WaitForWakeup();
   context_.run();
   loop_of_thread = nullptr;
 }
@@ -88,7 +94,18 @@ void ShardLoop::Post(Task task) {
     if (scheduled_) return;
     scheduled_ = true;
   }
-  boost::asio::post(context_, [this] { RunPosted(); });
+  if (RunningHere()) return boost::asio::post(context_, [this] { RunPosted(); });
+  // Asio would wake the loop while it holds a lock, for which the loop would then have to wait.
+  ::eventfd_write(wakeup_.native_handle(), 1);
+}
+
+void ShardLoop::WaitForWakeup() {
+  wakeup_.async_read_some(boost::asio::buffer(&wakeup_count_, sizeof(wakeup_count_)),
+                          [this](const boost::system::error_code& error, size_t /*bytes*/) {
+                            if (error) return;
+                            RunPosted();
+                            WaitForWakeup();
+                          });
 }
 
 void ShardLoop::RunPosted() {

@@ -15,7 +15,9 @@
 
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
+#include <boost/asio/posix/stream_descriptor.hpp>
 #include <boost/asio/steady_timer.hpp>
+#include <cstdint>
 #include <deque>
 #include <mutex>
 #include <string>
@@ -57,6 +59,7 @@ class ShardLoop final : public Executor {
 
  private:
   void Run();
+  void WaitForWakeup();
   void RunPosted();
   bool HasPosted();
   void ScheduleBackground();
@@ -69,6 +72,8 @@ class ShardLoop final : public Executor {
   boost::asio::io_context context_;
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_;
   std::thread thread_;
+  boost::asio::posix::stream_descriptor wakeup_;  // An eventfd, to which other threads write.
+  uint64_t wakeup_count_ = 0;
 
   std::mutex mutex_;
   std::vector<Task> queue_;  // Guarded by mutex_, as are the two below.
