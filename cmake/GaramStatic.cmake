@@ -7,6 +7,15 @@ if(NOT GARAM_STATIC)
   return()
 endif()
 
+# A broker keeps most of its program in memory, and these options make it 6% smaller. The last one needs glibc 2.36.
+include(CheckSourceRuns)
+set(CMAKE_REQUIRED_LINK_OPTIONS LINKER:--gc-sections,--icf=safe,-z,pack-relative-relocs)
+check_source_runs(CXX "#include <cstdio>\nint main() { return std::fflush(nullptr); }" GARAM_CAN_SHRINK_PROGRAMS)
+if(GARAM_CAN_SHRINK_PROGRAMS)
+  add_link_options(${CMAKE_REQUIRED_LINK_OPTIONS})
+endif()
+unset(CMAKE_REQUIRED_LINK_OPTIONS)
+
 # Debian's static RocksDB target lists its dependencies, but the shared target does not.
 get_target_property(needed RocksDB::rocksdb INTERFACE_LINK_LIBRARIES)
 set_property(TARGET RocksDB::rocksdb-shared PROPERTY INTERFACE_LINK_LIBRARIES ${needed})
