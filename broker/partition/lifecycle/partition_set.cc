@@ -118,7 +118,8 @@ void PartitionSet::GiveUp(RaftGroupId group, Leave why) {
     if (found == entries_.end()) return;
     // A recovery may bring a controller before the replica is closed.
     if (found->second.why != Leave::kStranded || why != Leave::kMoved) found->second.why = why;
-    if (std::exchange(found->second.leaving, true) || !found->second.open) return;
+    found->second.leaving = true;
+    if (!found->second.open) return;
   }
   Close(group);
 }
@@ -327,15 +328,16 @@ void PartitionSet::OnOpened(std::shared_ptr<DataPartition> partition, const Open
                             absl::StatusOr<Found> found) {
   const RaftGroupId group = partition->group();
   Shard& shard = *options_.shards[partition->shard()];
-  if (!found.ok()) CannotOpen(opening.identity, found.status());
-  if (!found.ok() || found->left) {
+  absl::Status status = found.status();
+  if (status.ok() && !found->left) {
+    status = StartReplica(shard, options_.raft_settings, opening, *found, *partition);
+  }
+  if (!status.ok()) CannotOpen(opening.identity, status);
+  if (!status.ok() || found->left) {
     std::lock_guard lock(mutex_);
-    entries_.at(group).left = !storage::IsPassing(found.status());
+    entries_.at(group).left = !storage::IsPassing(status);
     return;
   }
-  const absl::Status started =
-      StartReplica(shard, options_.raft_settings, opening, *found, *partition);
-  if (!started.ok()) return CannotOpen(opening.identity, started);
   options_.on_can_append(group, absl::OkStatus());
   std::lock_guard lock(mutex_);
   Entry& entry = entries_.at(group);
@@ -403,7 +405,7 @@ void PartitionSet::OnClosed(RaftGroupId group, Leave why, const absl::Status& re
     if (found == entries_.end()) return;
     found->second.closing = false;
     // A disk that cannot be written takes no other replica either.
-    if (why == Leave::kDamaged && !removed.ok()) return;
+    if (why == Leave::kDamaged && found->second.why == why && !removed.ok()) return;
     if (why == Leave::kDeleted || why == Leave::kMoved) {
       remover_.DeleteDirectory(found->second.identity,
                                BoundedMillis(found->second.config->file_delete_delay_ms));

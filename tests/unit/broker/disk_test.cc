@@ -393,6 +393,26 @@ TEST_F(DiskTest, EveryBrokerReportsAReplicaThatCannotBeOpenedUntilItsTopicIsDele
   }
 }
 
+TEST_F(DiskTest, ADamagedReplicaThatCannotBeSetAsideIsReportedUntilItsTopicIsDeleted) {
+  Fill(3);
+  const NodeId node = Follower();
+  bool has_failed = false;
+  cluster().files(node).SetFaults([&](Call call, const std::string& path) {
+    return call == Call::kRename && absl::StrContains(path, "/t-0.") &&
+                   !std::exchange(has_failed, true)
+               ? EIO
+               : 0;
+  });
+  Flip(node, 1, 300'000);
+  ASSERT_TRUE(cluster().RunUntil([&] { return has_failed; }));
+  BrokerCore& broker = cluster().core(node);
+  EXPECT_FALSE(cluster().RunUntil([&] { return broker.cluster_problem().empty(); }, 1000));
+  broker.AskController(DeleteTopics{{broker.image()->FindTopic("t")->id}},
+                       cluster().clock().Mono() + Millis(10000), 0, [](const auto&) {});
+  EXPECT_TRUE(cluster().RunUntil([&] { return broker.cluster_problem().empty(); }));
+  cluster().files(node).SetFaults(nullptr);
+}
+
 TEST_F(DiskTest, AReplicaThatWasNeverOpenedForAFullDiskGoesWithItsTopic) {
   Fill(3);
   const NodeId full = Follower();
