@@ -13,6 +13,7 @@ bool ChangeLog::Add(std::string change, std::string partition) {
   const bool first = entries_.empty();
   auto entry = std::ranges::find(entries_, change, &Entry::change);
   if (entry == entries_.end()) entry = entries_.insert(entry, Entry{std::move(change)});
+  if (std::ranges::count(entry->partitions, partition) > 0) return first;
   if (entry->partitions.size() < kNamesMax) {
     entry->partitions.push_back(std::move(partition));
   } else {

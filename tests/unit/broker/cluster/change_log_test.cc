@@ -14,6 +14,7 @@ TEST(ChangeLogTest, PartitionsWithTheSameChangeShareALine) {
   EXPECT_TRUE(log.Add("elected", "a-0"));
   EXPECT_FALSE(log.Add("left", "a-0"));
   log.Add("elected", "b-1");
+  log.Add("elected", "a-0");
   EXPECT_THAT(log.TakeLines(), ElementsAre("elected: a-0, b-1", "left: a-0"));
   EXPECT_TRUE(log.Add("left", "b-1"));
 }
