@@ -40,7 +40,7 @@ class ClaimingNodes {
     StopPhase phase = StopPhase::kRunning;
     bool is_broken = false;  // Its replicas are out of sync until it restarts.
     bool has_restarted = false;
-    // Of the check in progress.
+    // These belong to the check in progress.
     std::array<bool, kNodes> asked{};
     std::array<bool, kNodes> down{};
     std::vector<NodeId> claiming{};
