@@ -279,6 +279,9 @@ class DescriptorCache::CachedFile final : public File {
   absl::Status WriteBack(int64_t begin, int64_t end) override {
     return With(Effect::kNone, [&](File& file) { return file.WriteBack(begin, end); });
   }
+  void StartWriteBack(int64_t position, int64_t count) override {
+    Advise([&](File& file) { file.StartWriteBack(position, count); });
+  }
   absl::Status Sync() override {
     ASSIGN_OR_RETURN(const Table::Use use, table_->Begin(slot_));
     absl::Status synced = use.sync_error.ok() ? use.file->Sync() : use.sync_error;
@@ -299,10 +302,7 @@ class DescriptorCache::CachedFile final : public File {
   }
   bool IsOpen() override { return table_->IsOpen(*slot_); }
   void Prefetch(int64_t position, size_t count) override {
-    const absl::StatusOr<Table::Use> use = table_->Begin(slot_);
-    if (!use.ok()) return;
-    use->file->Prefetch(position, count);
-    table_->End(*slot_, *use, Effect::kNone);
+    Advise([&](File& file) { file.Prefetch(position, count); });
   }
   bool IsCached(int64_t position, size_t count) override {
     return IfOpen([&](File& file) { return file.IsCached(position, count); }, false);
@@ -328,6 +328,15 @@ class DescriptorCache::CachedFile final : public File {
     auto result = call(*use.file);
     table_->End(*slot_, use, effect);
     return result;
+  }
+
+  // Skips the call if the file cannot be opened.
+  template <class Call>
+  void Advise(Call call) {
+    const absl::StatusOr<Table::Use> use = table_->Begin(slot_);
+    if (!use.ok()) return;
+    call(*use->file);
+    table_->End(*slot_, *use, Effect::kNone);
   }
 
   // Never opens a descriptor, so it does not block.

@@ -42,6 +42,8 @@ class File {
   // to do then. Until one comes, nothing of that is on stable storage; and unlike it, this has
   // nobody else wait for the file system's journal. An error is final, as Sync's.
   virtual absl::Status WriteBack(int64_t begin, int64_t end) = 0;
+  // Starts the same for `count` bytes, and does not wait for the disk. Sync reports any error.
+  virtual void StartWriteBack(int64_t position, int64_t count) = 0;
   // fdatasync: what was written and the size are on stable storage. An error is final: the unsynced
   // bytes may be gone though reads still show them.
   virtual absl::Status Sync() = 0;

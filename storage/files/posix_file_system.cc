@@ -128,6 +128,10 @@ class PosixFile final : public File {
     return errno == ENOSYS ? absl::OkStatus() : NotSynced("sync_file_range");
   }
 
+  void StartWriteBack(int64_t position, int64_t count) override {
+    ::sync_file_range(fd_.get(), position, count, SYNC_FILE_RANGE_WRITE);
+  }
+
   absl::Status Sync() override {
     const auto begun = std::chrono::steady_clock::now();
     const int synced = ::fdatasync(fd_.get());

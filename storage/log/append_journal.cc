@@ -19,11 +19,9 @@
 namespace garam::storage {
 namespace {
 
-// For a larger append, writing the bytes twice costs more than the fsync.
-constexpr size_t kAppendBytesMax = 64 << 10;
-// The same limit while the waiting logs are so few that their fsyncs can run side by side.
-constexpr size_t kFewLogsAppendBytesMax = 24 << 10;
-constexpr size_t kFewLogsMax = 24;
+// For a larger append, writing the bytes twice costs more than the fsync. A Java producer with the
+// default settings has up to five batches of 16 KiB in flight.
+constexpr size_t kAppendBytesMax = 80 << 10;
 // Bounds a batch, and so the amount by which a file exceeds JournalOptions::file_bytes.
 constexpr int64_t kBatchBytesMax = 16 << 20;
 // Bounds the part of each log that a start after a crash has to scan.
@@ -167,9 +165,7 @@ bool AppendJournal::Accepts(size_t bytes) const {
     return false;
   }
   // The last batch counts, or every burst would begin with fsyncs of its own.
-  const size_t logs = direct_syncs_ + waiting_.size() + last_batch_size_ + 1;
-  if (logs < options_.logs_min || (logs <= kFewLogsMax && bytes > kFewLogsAppendBytesMax))
-    return false;
+  if (direct_syncs_ + waiting_.size() + last_batch_size_ + 1 < options_.logs_min) return false;
   const JournalFile& file = files_[current_];
   return !file.closed && !file.kept && env_.clock.Mono() >= paused_until_;
 }
@@ -209,20 +205,29 @@ void AppendJournal::StartBatch() {
   });
 }
 
+// The disk writes the records while this thread writes the same bytes to the segments.
 absl::Status AppendJournal::WriteBatch(Batch& batch) const {
-  std::vector<Bytes> records;
-  KvBatch tokens;
+  absl::Status status = batch.file != nullptr ? WriteRecords(batch) : absl::OkStatus();
   for (Append& append : batch.appends) {
-    const WriteOp& op = append.job->ops.front();
-    const std::string& path = op.file->path();
     LogRows rows(env_.kv, append.group);
-    if (append.is_token_new) {
-      rows.StageJournalToken(append.token, path.substr(data_directory_.size() + 1), tokens);
-    }
-    EncodeRecord(append.token, op, records);
     batch.results.push_back(append.job->Run(env_.fs, rows, env_.kv, /*dir=*/""));
   }
-  if (batch.file == nullptr) return absl::OkStatus();
+  if (batch.file == nullptr || !status.ok() || Mutated(Mutation::kJournalNotSynced)) return status;
+  ASSIGN_OR_RETURN(const std::shared_ptr<File> file, batch.file->Get());
+  return file->Sync();
+}
+
+absl::Status AppendJournal::WriteRecords(Batch& batch) const {
+  std::vector<Bytes> records;
+  KvBatch tokens;
+  for (const Append& append : batch.appends) {
+    const WriteOp& op = append.job->ops.front();
+    if (append.is_token_new) {
+      const std::string segment = op.file->path().substr(data_directory_.size() + 1);
+      LogRows(env_.kv, append.group).StageJournalToken(append.token, segment, tokens);
+    }
+    EncodeRecord(append.token, op, records);
+  }
   if (batch.position == 0) RETURN_IF_ERROR(CreateFile(*batch.file));
   if (!tokens.empty()) RETURN_IF_ERROR(env_.kv.Write(tokens, /*sync=*/true));
   std::vector<std::string_view> pieces;
@@ -234,7 +239,8 @@ absl::Status AppendJournal::WriteBatch(Batch& batch) const {
   RETURN_IF_ERROR(batch.file->Reserve(batch.position + batch.bytes, /*zeroed=*/false));
   ASSIGN_OR_RETURN(const std::shared_ptr<File> file, batch.file->Get());
   RETURN_IF_ERROR(file->Write(batch.position, pieces));
-  return Mutated(Mutation::kJournalNotSynced) ? absl::OkStatus() : file->Sync();
+  file->StartWriteBack(batch.position, batch.bytes);
+  return absl::OkStatus();
 }
 
 // Also runs when a file is reused, and then changes nothing.

@@ -111,6 +111,7 @@ class AppendJournal {
   void ContinueCheckpoint();
   // On the pool.
   absl::Status WriteBatch(Batch& batch) const;
+  absl::Status WriteRecords(Batch& batch) const;
   absl::Status CreateFile(SegmentFile& file) const;
 
   const LogEnv env_;

@@ -54,6 +54,8 @@ class FakeFile final : public File {
     return Check(FakeFileSystem::Call::kWriteBack);
   }
 
+  void StartWriteBack(int64_t, int64_t) override {}
+
   absl::Status Allocate(int64_t, int64_t) override {
     std::lock_guard lock(fs_.mutex_);
     return Alive();

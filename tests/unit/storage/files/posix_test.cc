@@ -25,6 +25,7 @@ TEST(PosixFileSystemTest, BytesComeBackAndTheSizeIsWhatWasWritten) {
   pieces[7] = "";
   ASSERT_TRUE((*file)->Write(10, pieces).ok());
   ASSERT_TRUE((*file)->WriteBack(10, 1000).ok());
+  (*file)->StartWriteBack(1010, 1000);
   ASSERT_TRUE((*file)->Sync().ok());
   EXPECT_EQ(*(*file)->Size(), 10 + 2999 * 2);
   char buffer[100];

@@ -85,6 +85,19 @@ TEST_F(AppendJournalTest, ManyLogsShareOneSyncAndSurviveAPowerLoss) {
   for (const Other& other : others_) EXPECT_EQ(other.log->next_offset(), Offset(3));
 }
 
+TEST_F(AppendJournalTest, AFewLogsWithFiveDefaultBatchesEachShareOneSync) {
+  Start({.logs_min = 3});
+  OpenOthers(12);
+  AppendToOthers();
+  AppendToOthers();
+  const size_t syncs = fs_.CountOf(Call::kSync);
+  AppendToOthers(std::string(80'000, 'x'));
+  EXPECT_EQ(fs_.CountOf(Call::kSync) - syncs, 1);
+  CrashAndOpen();
+  OpenOthers(12);
+  for (const Other& other : others_) EXPECT_EQ(other.log->next_offset(), Offset(3));
+}
+
 TEST_F(AppendJournalTest, FewLogsAndLargeAppendsDoNotUseIt) {
   Start({.logs_min = 3});
   OpenOthers(2);
