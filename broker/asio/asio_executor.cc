@@ -31,7 +31,9 @@ ShardLoop::ShardLoop(std::string name)
       context_(1),
       work_(context_.get_executor()),
       wakeup_(context_, ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)),
-      timer_(context_) {}
+      timer_(context_) {
+  WaitForWakeup();
+}
 
 ShardLoop::~ShardLoop() { Stop(); }
 
@@ -43,7 +45,6 @@ void ShardLoop::Run() {
   pthread_setname_np(pthread_self(), name_.substr(0, 15).c_str());
   SetThreadPriority(ThreadPriority::kPrompt);
   loop_of_thread = this;
-  WaitForWakeup();
   context_.run();
   loop_of_thread = nullptr;
 }
