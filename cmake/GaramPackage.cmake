@@ -42,6 +42,9 @@ set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_PACKAGE_DEPENDS ca-certificates)  # TLS trusts these if no trust store is set.
+if(GARAM_SHRINKS_PROGRAMS)
+  string(APPEND CPACK_DEBIAN_PACKAGE_DEPENDS ", libc6 (>= 2.36)")  # dpkg-shlibdeps does not detect this.
+endif()
 set(CPACK_DEBIAN_PACKAGE_CONFLICTS confluent-kafka)  # That package installs the same commands.
 set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA

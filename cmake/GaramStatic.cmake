@@ -8,11 +8,11 @@ if(NOT GARAM_STATIC)
 endif()
 
 # A broker keeps most of its program in memory, and these options make it 6% smaller. The last one needs glibc 2.36.
-include(CheckSourceRuns)
-set(CMAKE_REQUIRED_LINK_OPTIONS LINKER:--gc-sections,--icf=safe,-z,pack-relative-relocs)
-check_source_runs(CXX "#include <cstdio>\nint main() { return std::fflush(nullptr); }" GARAM_CAN_SHRINK_PROGRAMS)
-if(GARAM_CAN_SHRINK_PROGRAMS)
-  add_link_options(${CMAKE_REQUIRED_LINK_OPTIONS})
+include(CheckSourceCompiles)
+set(CMAKE_REQUIRED_LINK_OPTIONS -Wl,--gc-sections,--icf=safe,-z,pack-relative-relocs)
+check_source_compiles(CXX "#include <features.h>\nstatic_assert(__GLIBC_PREREQ(2, 36));\nint main() {}" GARAM_SHRINKS_PROGRAMS)
+if(GARAM_SHRINKS_PROGRAMS)
+  string(APPEND CMAKE_EXE_LINKER_FLAGS " ${CMAKE_REQUIRED_LINK_OPTIONS}")
 endif()
 unset(CMAKE_REQUIRED_LINK_OPTIONS)
 
