@@ -116,8 +116,11 @@ void PartitionSet::GiveUp(RaftGroupId group, Leave why) {
     std::lock_guard lock(mutex_);
     auto found = entries_.find(group);
     if (found == entries_.end()) return;
-    // A recovery may bring a controller before the replica is closed.
-    if (found->second.why != Leave::kStranded || why != Leave::kMoved) found->second.why = why;
+    // A recovery may bring a controller before the replica is closed, and a damaged log may not
+    // have been set aside. The files are kept in both cases.
+    const bool is_kept =
+        found->second.why == Leave::kStranded || found->second.why == Leave::kDamaged;
+    found->second.why = is_kept && why == Leave::kMoved ? Leave::kStranded : why;
     found->second.leaving = true;
     if (!found->second.open) return;
   }

@@ -8,6 +8,7 @@
 
 #include "absl/strings/match.h"
 #include "common/status.h"
+#include "storage/log/hard_state_store.h"
 #include "storage/log/log_rows.h"
 #include "tests/unit/broker/test_cluster.h"
 
@@ -68,6 +69,17 @@ class DiskTest : public ::testing::Test {
     const std::vector<std::string> paths = cluster_->SegmentsOf(node, "t");
     ASSERT_GT(paths.size(), segment);
     cluster_->files(node).FlipBit(paths[segment], at, 3);
+  }
+  void DamageAndFailToSetAside(NodeId node) {
+    bool has_failed = false;
+    cluster().rows(node).SetFaults([&](const storage::KvBatch& batch, bool /*sync*/) {
+      if (batch.empty() || !batch.changes().front().value.ends_with(storage::kDamagedLog)) return 0;
+      has_failed = true;
+      return ENOSPC;
+    });
+    Flip(node, 1, 300'000);
+    EXPECT_TRUE(cluster().RunUntil([&] { return has_failed; }));
+    cluster().rows(node).SetFaults(nullptr);
   }
   // Through `node` as the leader.
   void ExpectAllReadableOn(NodeId node) {
@@ -396,21 +408,21 @@ TEST_F(DiskTest, EveryBrokerReportsAReplicaThatCannotBeOpenedUntilItsTopicIsDele
 TEST_F(DiskTest, ADamagedReplicaThatCannotBeSetAsideIsReportedUntilItsTopicIsDeleted) {
   Fill(3);
   const NodeId node = Follower();
-  bool has_failed = false;
-  cluster().files(node).SetFaults([&](Call call, const std::string& path) {
-    return call == Call::kRename && absl::StrContains(path, "/t-0.") &&
-                   !std::exchange(has_failed, true)
-               ? EIO
-               : 0;
-  });
-  Flip(node, 1, 300'000);
-  ASSERT_TRUE(cluster().RunUntil([&] { return has_failed; }));
+  DamageAndFailToSetAside(node);
   BrokerCore& broker = cluster().core(node);
   EXPECT_FALSE(cluster().RunUntil([&] { return broker.cluster_problem().empty(); }, 1000));
   broker.AskController(DeleteTopics{{broker.image()->FindTopic("t")->id}},
                        cluster().clock().Mono() + Millis(10000), 0, [](const auto&) {});
   EXPECT_TRUE(cluster().RunUntil([&] { return broker.cluster_problem().empty(); }));
-  cluster().files(node).SetFaults(nullptr);
+}
+
+TEST_F(DiskTest, AMoveKeepsTheFilesOfADamagedLogThatCouldNotBeSetAside) {
+  Fill(3);
+  const NodeId node = Follower();
+  DamageAndFailToSetAside(node);
+  ASSERT_TRUE(cluster().Move("t", {cluster().LeaderOf("t")}));
+  EXPECT_TRUE(cluster().RunUntil([&] { return cluster().core(node).cluster_problem().empty(); }));
+  EXPECT_THAT(*cluster().files(node).List("/data"), Contains(HasSubstr(".moved_")));
 }
 
 TEST_F(DiskTest, AReplicaThatWasNeverOpenedForAFullDiskGoesWithItsTopic) {
