@@ -88,6 +88,21 @@ def data_of(results: Result) -> str:
     return file.getvalue()
 
 
+def paired_data_of(results: Result) -> str:
+    """The data file of a run with --baseline. Raises ValueError for another run."""
+    lines = [line for line in summary.lines_of(results) if line.times_baseline]
+    if not lines:
+        raise ValueError("the run had no --baseline")
+    file = io.StringIO()
+    writer = csv.writer(file, lineterminator="\n")
+    writer.writerow(("scenario", "what", "unit", "baseline", "garam", *(f"times_better{end}" for end in STATISTICS)))
+    for line in lines:
+        medians = (statistics_of(samples)[0] for samples in (line.baseline, line.garam))
+        writer.writerow([line.section, line.row.title, line.row.metric.unit, *medians,
+                         *statistics_of(line.times_baseline)])
+    return file.getvalue()
+
+
 def shown_lines(data: str, name: str) -> list[Line]:
     """The lines of a table. Raises ValueError if the data lacks a row that it must show, or has only one system."""
     records = {(re.sub(r"^(S\d+) .*", r"\1", record["scenario"]), record["what"]): record

@@ -296,6 +296,12 @@ class PublishedTest(unittest.TestCase):
         self.assertEqual(data.splitlines()[1],
                          f'S1 round trip,"{RTT_TITLE}",µs,1200,,,250,200,300,6,,,,,,≥ 4x Kafka,yes')
 
+    def test_the_data_file_of_a_paired_run_compares_the_builds(self) -> None:
+        garam = run("garam", 0, {RTT: {"p50_us": 200}})
+        data = published.paired_data_of(results_of(garam, run("baseline", 0, {RTT: {"p50_us": 100}})))
+        self.assertEqual(data.splitlines()[1], f'S1 round trip,"{RTT_TITLE}",µs,100,200,0.5,,')
+        self.assertRaisesRegex(ValueError, "--baseline", published.paired_data_of, results_of(garam))
+
     def test_a_complete_run_has_all_rows_that_can_be_shown(self) -> None:
         data = published.data_of(every_row(7))
         for name, shown in published.SHOWN.items():
