@@ -15,7 +15,9 @@ install(TARGETS garamd garam DESTINATION bin)
 # own copies. The tarball keeps further libraries in the same directory. Unlike RUNPATH, RPATH also
 # applies to the libraries that those need.
 install(IMPORTED_RUNTIME_ARTIFACTS fmt::fmt prometheus-cpp::core spdlog::spdlog LIBRARY DESTINATION lib/garam)
-set_target_properties(garamd garam PROPERTIES INSTALL_RPATH "$ORIGIN/../lib/garam")
+# Without BUILD_WITH_INSTALL_RPATH, CMake reserves its space with empty entries, which name the working directory.
+set_target_properties(garamd garam PROPERTIES INSTALL_RPATH "$ORIGIN/../lib/garam" BUILD_WITH_INSTALL_RPATH ON
+                                              INSTALL_RPATH_USE_LINK_PATH ON)
 set_property(TARGET garamd garam APPEND PROPERTY LINK_OPTIONS LINKER:--disable-new-dtags)
 install(DIRECTORY ${bin}/ DESTINATION bin FILES_MATCHING PATTERN "kafka-*")
 install(FILES deploy/debian/server.properties DESTINATION /etc/garam)

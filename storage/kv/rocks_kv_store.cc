@@ -148,6 +148,7 @@ rocksdb::DBOptions SmallDatabase(const std::shared_ptr<rocksdb::Cache>& cache) {
   options.max_background_jobs = 2;
   options.max_total_wal_size = kJournalBytesMax;
   options.max_open_files = 64;
+  options.max_file_opening_threads = 1;  // By default, each column family starts 15 threads.
   options.info_log = std::make_shared<BrokerLog>();
   options.listeners = {std::make_shared<NoRecovery>()};
   options.stats_dump_period_sec = 0;  // Each of these would wake a thread for nothing.
