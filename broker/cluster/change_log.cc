@@ -13,12 +13,8 @@ bool ChangeLog::Add(std::string change, std::string partition) {
   const bool first = entries_.empty();
   auto entry = std::ranges::find(entries_, change, &Entry::change);
   if (entry == entries_.end()) entry = entries_.insert(entry, Entry{std::move(change)});
-  if (std::ranges::count(entry->partitions, partition) > 0) return first;
-  if (entry->partitions.size() < kNamesMax) {
-    entry->partitions.push_back(std::move(partition));
-  } else {
-    ++entry->unnamed;
-  }
+  if (entry->partitions.insert(partition).second && entry->named.size() < kNamesMax)
+    entry->named.push_back(std::move(partition));
   return first;
 }
 
@@ -26,9 +22,9 @@ std::vector<std::string> ChangeLog::TakeLines() {
   MutexLock lock(mutex_);
   std::vector<std::string> lines;
   for (const Entry& entry : std::exchange(entries_, {})) {
-    lines.push_back(absl::StrCat(entry.change, ": ", absl::StrJoin(entry.partitions, ", ")));
-    if (entry.unnamed > 0)
-      absl::StrAppend(&lines.back(), " and ", entry.unnamed, " more partitions");
+    lines.push_back(absl::StrCat(entry.change, ": ", absl::StrJoin(entry.named, ", ")));
+    if (const size_t unnamed = entry.partitions.size() - entry.named.size(); unnamed > 0)
+      absl::StrAppend(&lines.back(), " and ", unnamed, " more partitions");
   }
   return lines;
 }

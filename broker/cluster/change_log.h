@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/container/flat_hash_set.h"
 #include "common/mutex.h"
 
 namespace garam {
@@ -24,8 +25,8 @@ class ChangeLog {
  private:
   struct Entry {
     std::string change;
-    std::vector<std::string> partitions{};
-    size_t unnamed = 0;
+    std::vector<std::string> named{};
+    absl::flat_hash_set<std::string> partitions{};
   };
 
   Mutex mutex_;

@@ -19,9 +19,9 @@ TEST(ChangeLogTest, PartitionsWithTheSameChangeShareALine) {
   EXPECT_TRUE(log.Add("left", "b-1"));
 }
 
-TEST(ChangeLogTest, ManyPartitionsAreCounted) {
+TEST(ChangeLogTest, EachFurtherPartitionIsCountedOnce) {
   ChangeLog log;
-  for (int i = 0; i < 10'000; ++i) log.Add("elected", "t-" + std::to_string(i));
+  for (int i = 0; i < 20'000; ++i) log.Add("elected", "t-" + std::to_string(i % 10'000));
   EXPECT_THAT(log.TakeLines(), ElementsAre(EndsWith("t-8, t-9 and 9990 more partitions")));
 }
 
