@@ -88,18 +88,29 @@ def data_of(results: Result) -> str:
     return file.getvalue()
 
 
-def paired_data_of(results: Result) -> str:
-    """The data file of a run with --baseline. Raises ValueError for another run."""
+def paired_lines(results: Result) -> list[Line]:
+    """Raises ValueError for a run without --baseline."""
     lines = [line for line in summary.lines_of(results) if line.times_baseline]
     if not lines:
         raise ValueError("the run had no --baseline")
+    return lines
+
+
+def paired_data_of(*runs: Result) -> str:
+    """The data file of runs with --baseline. A row that several runs have measured gets the rounds of all of them."""
+    lines: dict[tuple[str, str], list[Line]] = {}
+    for results in runs:
+        for line in paired_lines(results):
+            lines.setdefault((line.section, line.row.title), []).append(line)
     file = io.StringIO()
     writer = csv.writer(file, lineterminator="\n")
-    writer.writerow(("scenario", "what", "unit", "baseline", "garam", *(f"times_better{end}" for end in STATISTICS)))
-    for line in lines:
-        medians = (statistics_of(samples)[0] for samples in (line.baseline, line.garam))
-        writer.writerow([line.section, line.row.title, line.row.metric.unit, *medians,
-                         *statistics_of(line.times_baseline)])
+    writer.writerow(("scenario", "what", "unit", "baseline", "garam", *(f"times_better{end}" for end in STATISTICS),
+                     "rounds"))
+    for (section, title), parts in lines.items():
+        baseline, garam, better = ([sample for line in parts for sample in getattr(line, name)]
+                                   for name in ("baseline", "garam", "times_baseline"))
+        writer.writerow([section, title, parts[0].row.metric.unit, statistics_of(baseline)[0], statistics_of(garam)[0],
+                         *statistics_of(better), len(better)])
     return file.getvalue()
 
 

@@ -299,8 +299,14 @@ class PublishedTest(unittest.TestCase):
     def test_the_data_file_of_a_paired_run_compares_the_builds(self) -> None:
         garam = run("garam", 0, {RTT: {"p50_us": 200}})
         data = published.paired_data_of(results_of(garam, run("baseline", 0, {RTT: {"p50_us": 100}})))
-        self.assertEqual(data.splitlines()[1], f'S1 round trip,"{RTT_TITLE}",µs,100,200,0.5,,')
+        self.assertEqual(data.splitlines()[1], f'S1 round trip,"{RTT_TITLE}",µs,100,200,0.5,,,1')
         self.assertRaisesRegex(ValueError, "--baseline", published.paired_data_of, results_of(garam))
+
+    def test_several_paired_runs_add_their_rounds(self) -> None:
+        runs = [results_of(run("garam", 0, {RTT: {"p50_us": 200}}), run("baseline", 0, {RTT: {"p50_us": baseline_us}}))
+                for baseline_us in (100, 200, 600)]
+        self.assertEqual(published.paired_data_of(*runs).splitlines()[1:],
+                         [f'S1 round trip,"{RTT_TITLE}",µs,200,200,1,0.5,3,3'])
 
     def test_a_complete_run_has_all_rows_that_can_be_shown(self) -> None:
         data = published.data_of(every_row(7))
