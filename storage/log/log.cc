@@ -86,7 +86,10 @@ std::string NextAsideFolder(FileSystem& fs, const std::string& dir) {
 }
 
 absl::Status Log::SetAside(FileSystem& fs, KvStore& kv, RaftGroupId group, const std::string& dir) {
-  ASSIGN_OR_RETURN(std::vector<std::string> names, fs.List(dir));
+  const absl::StatusOr<std::vector<std::string>> listed = fs.List(dir);
+  // An earlier call may have failed after it moved the directory.
+  if (!listed.ok() && !absl::IsNotFound(listed.status())) return listed.status();
+  const std::vector<std::string> names = listed.value_or(std::vector<std::string>());
   const bool has_segments = std::any_of(names.begin(), names.end(), [](const std::string& name) {
     return ParseSegmentFileName(name).has_value();
   });

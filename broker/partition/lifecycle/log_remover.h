@@ -34,7 +34,7 @@ class LogRemover {
   static constexpr size_t kRemovalsAtOnceMax = 4;
 
   struct Removal {
-    std::shared_ptr<DataPartition> partition;  // It is open.
+    std::shared_ptr<DataPartition> partition;  // It is open, or has failed to open.
     storage::LogIdentity identity;
     LogIndex since;  // See ReplicaImage.
     LeaveReason why = LeaveReason::kDeleted;

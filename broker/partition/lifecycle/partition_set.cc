@@ -122,7 +122,7 @@ void PartitionSet::GiveUp(RaftGroupId group, Leave why) {
         found->second.why == Leave::kStranded || found->second.why == Leave::kDamaged;
     found->second.why = is_kept && why == Leave::kMoved ? Leave::kStranded : why;
     found->second.leaving = true;
-    if (!found->second.open) return;
+    if (!found->second.open && !found->second.failed) return;
   }
   Close(group);
 }
@@ -136,7 +136,7 @@ void PartitionSet::ForgetLeft(RaftGroupId group, const ReplicaImage* here) {
     if (here != nullptr && here->since == found->second.since) return;
     entries_.erase(found);
   }
-  // The broker may have reported that it cannot open the replica.
+  // An earlier attempt to open the replica may have reported a temporary error.
   options_.on_can_append(group, absl::OkStatus());
 }
 
@@ -289,7 +289,8 @@ void PartitionSet::OnBatchOpened(std::vector<Attempt> attempts, MonoTime finishe
   }
   options_.shards[0]->executor().Post(
       [this, groups = std::move(groups), again = std::move(again), all_new, finished] {
-        for (const Opening& opening : again) OpenLater(opening);
+        unopened_.insert(unopened_.end(), again.begin(), again.end());
+        if (!again.empty()) RetryLater();
         // Logs that have entries open without a pause, because clients are waiting for them.
         all_new ? opens_.DoneAndPause(finished) : opens_.Done();
         for (const RaftGroupId group : groups) OnTried(group);
@@ -298,14 +299,13 @@ void PartitionSet::OnBatchOpened(std::vector<Attempt> attempts, MonoTime finishe
 
 // A full disk may have space again, and descriptors come back. Whoever is to leave meanwhile is
 // opened as well, and closed then with all that it leaves behind.
-void PartitionSet::OpenLater(Opening opening) {
-  if (stopped_) return;
-  unopened_.push_back(std::move(opening));
-  if (reopen_timer_ != kNoTimer) return;
-  reopen_timer_ = options_.shards[0]->executor().PostAt(
+void PartitionSet::RetryLater() {
+  if (stopped_ || retry_timer_ != kNoTimer) return;
+  retry_timer_ = options_.shards[0]->executor().PostAt(
       options_.shards[0]->now() + storage::kPassingErrorRetry, [this] {
-        reopen_timer_ = kNoTimer;
+        retry_timer_ = kNoTimer;
         for (Opening& again : std::exchange(unopened_, {})) QueueOpen(std::move(again));
+        for (const RaftGroupId group : std::exchange(unremoved_, {})) remover_.Remove(group);
       });
 }
 
@@ -338,7 +338,8 @@ void PartitionSet::OnOpened(std::shared_ptr<DataPartition> partition, const Open
   if (!status.ok()) CannotOpen(opening.identity, status);
   if (!status.ok() || found->left) {
     std::lock_guard lock(mutex_);
-    entries_.at(group).left = !storage::IsPassing(status);
+    entries_.at(group).left = status.ok();
+    entries_.at(group).failed = !status.ok() && !storage::IsPassing(status);
     return;
   }
   options_.on_can_append(group, absl::OkStatus());
@@ -353,16 +354,18 @@ void PartitionSet::OnTried(RaftGroupId group) {
   std::shared_ptr<DataPartition> opened;
   bool leaving = false;
   bool left = false;
+  bool failed = false;
   {
     std::lock_guard lock(mutex_);
     auto entry = entries_.find(group);
     left = entry != entries_.end() && entry->second.left;
+    failed = entry != entries_.end() && entry->second.failed;
     leaving = entry != entries_.end() && entry->second.leaving;
     if (entry != entries_.end() && entry->second.open) opened = entry->second.partition;
   }
   if (opened != nullptr && stopped_) {
     StopOne(opened);
-  } else if (opened != nullptr && leaving) {
+  } else if ((opened != nullptr || failed) && leaving) {
     Close(group);
   } else if (left && leaving && !stopped_) {
     // The image has moved on while the replica was being opened.
@@ -394,10 +397,12 @@ void PartitionSet::Close(RaftGroupId group) {
   remover_.Remove(group);
 }
 
-// Only OnClosed removes the entry of a replica that has been open.
-LogRemover::Removal PartitionSet::RemovalOf(RaftGroupId group) const {
+// Only OnClosed removes the entry of a replica that has been open, or has failed to open.
+LogRemover::Removal PartitionSet::RemovalOf(RaftGroupId group) {
   std::lock_guard lock(mutex_);
-  const Entry& entry = entries_.at(group);
+  Entry& entry = entries_.at(group);
+  // A log that could not be opened may have records that the other replicas never received.
+  if (entry.failed && entry.why == Leave::kMoved) entry.why = Leave::kStranded;
   return {entry.partition, entry.identity, entry.since, entry.why};
 }
 
@@ -406,13 +411,18 @@ void PartitionSet::OnClosed(RaftGroupId group, Leave why, const absl::Status& re
     std::lock_guard lock(mutex_);
     auto found = entries_.find(group);
     if (found == entries_.end()) return;
-    found->second.closing = false;
-    // A disk that cannot be written takes no other replica either.
-    if (why == Leave::kDamaged && found->second.why == why && !removed.ok()) return;
+    // Also after an error, because the directory may have been renamed, and its space be needed.
     if (why == Leave::kDeleted || why == Leave::kMoved) {
       remover_.DeleteDirectory(found->second.identity,
                                BoundedMillis(found->second.config->file_delete_delay_ms));
     }
+    if (storage::IsPassing(removed)) {
+      unremoved_.push_back(group);
+      return RetryLater();
+    }
+    found->second.closing = false;
+    // A disk that cannot be written takes no other replica either.
+    if (why == Leave::kDamaged && found->second.why == why && !removed.ok()) return;
     if (found->second.why != why) {
       // There is another reason by now, and more to be removed.
       options_.shards[0]->executor().Post([this, group] { Close(group); });
@@ -451,7 +461,7 @@ void PartitionSet::StopOne(std::shared_ptr<DataPartition> partition) {
 void PartitionSet::Stop(Task closed) {
   stopped_ = true;
   on_stopped_ = std::move(closed);
-  options_.shards[0]->executor().Cancel(std::exchange(reopen_timer_, kNoTimer));
+  options_.shards[0]->executor().Cancel(std::exchange(retry_timer_, kNoTimer));
   opens_.DropWaiting();
   ++busy_;
   remover_.Stop([this] {

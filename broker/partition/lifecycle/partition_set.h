@@ -120,7 +120,8 @@ class PartitionSet {
     bool open = false;
     bool leaving = false;
     bool closing = false;  // Its close waits or is under way.
-    bool left = false;     // It has left after that image, or cannot be opened. Nothing is open.
+    bool left = false;     // It has left after that image. Nothing is open.
+    bool failed = false;   // Its opening has failed, and is not tried again.
     Leave why = Leave::kDeleted;
   };
 
@@ -147,13 +148,14 @@ class PartitionSet {
   std::shared_ptr<DataPartition> PartitionFor(const Opening& opening);
   void OpenBatch(Shard& shard, std::vector<Opening> openings);
   void OnBatchOpened(std::vector<Attempt> attempts, MonoTime finished);
-  void OpenLater(Opening opening);
+  // Tries the entries of `unopened_` and `unremoved_` again after a while.
+  void RetryLater();
   void OnOpened(std::shared_ptr<DataPartition> partition, const Opening& opening,
                 absl::StatusOr<Found> found);
   void CannotOpen(const storage::LogIdentity& identity, const absl::Status& status) const;
   void Replace(RaftGroupId group);
   void Close(RaftGroupId group);
-  LogRemover::Removal RemovalOf(RaftGroupId group) const;
+  LogRemover::Removal RemovalOf(RaftGroupId group);
   // An opening has ended, one way or the other.
   void OnTried(RaftGroupId group);
   void StopOne(std::shared_ptr<DataPartition> partition);
@@ -170,7 +172,8 @@ class PartitionSet {
   bool started_ = false;  // The replicas of the first image are queued. Executor 0.
   // Those that met an error that passes. Executor 0, as the timer.
   std::vector<Opening> unopened_;
-  TimerId reopen_timer_ = kNoTimer;
+  std::vector<RaftGroupId> unremoved_;
+  TimerId retry_timer_ = kNoTimer;
   BoundedStarts opens_;                                            // Executor 0, as the next three.
   std::vector<std::weak_ptr<std::vector<Opening>>> last_batches_;  // By shard; not started yet.
   std::shared_ptr<const MetadataImage> image_ = MetadataImage::Empty();  // The newest.

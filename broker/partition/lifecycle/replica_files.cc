@@ -41,7 +41,9 @@ absl::Status SetAside(const storage::LogEnv& env, RaftGroupId group, const std::
 // Gives `from`, if it exists, a name that no later replica uses or deletes.
 absl::Status KeepMoved(const storage::LogEnv& env, const storage::LogIdentity& identity,
                        const std::string& from, LogIndex since) {
-  if (absl::IsNotFound(env.fs.List(from).status())) return absl::OkStatus();
+  const absl::Status listed = env.fs.List(from).status();
+  if (absl::IsNotFound(listed)) return absl::OkStatus();
+  if (storage::IsPassing(listed)) return listed;
   const std::string to = absl::StrCat(from, ".moved_", since.value());
   RETURN_IF_ERROR(env.fs.Rename(from, to));
   LogWarn(

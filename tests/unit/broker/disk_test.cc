@@ -70,16 +70,31 @@ class DiskTest : public ::testing::Test {
     ASSERT_GT(paths.size(), segment);
     cluster_->files(node).FlipBit(paths[segment], at, 3);
   }
+  // Setting the log aside fails until the test removes the faults of the node's rows.
   void DamageAndFailToSetAside(NodeId node) {
-    bool has_failed = false;
-    cluster().rows(node).SetFaults([&](const storage::KvBatch& batch, bool /*sync*/) {
+    const auto has_failed = std::make_shared<bool>(false);
+    cluster().rows(node).SetFaults([has_failed](const storage::KvBatch& batch, bool /*sync*/) {
       if (batch.empty() || !batch.changes().front().value.ends_with(storage::kDamagedLog)) return 0;
-      has_failed = true;
+      *has_failed = true;
       return ENOSPC;
     });
     Flip(node, 1, 300'000);
-    EXPECT_TRUE(cluster().RunUntil([&] { return has_failed; }));
-    cluster().rows(node).SetFaults(nullptr);
+    EXPECT_TRUE(cluster().RunUntil([&] { return *has_failed; }));
+  }
+  void RestartAndFailToOpen(NodeId node) {
+    cluster().Kill(node);
+    cluster().files(node).SetFaults([](Call call, const std::string& path) {
+      return call != Call::kRead && absl::StrContains(path, "/t-0.") ? EACCES : 0;
+    });
+    cluster().Start(node);
+    EXPECT_TRUE(cluster().RunUntil(
+        [&] { return absl::StrContains(cluster().core(node).cluster_problem(), "cannot open"); }));
+    cluster().files(node).SetFaults(nullptr);
+  }
+  std::vector<std::string> DirectoriesOfLog(NodeId node) {
+    std::vector<std::string> names = *cluster().files(node).List("/data");
+    std::erase_if(names, [](const std::string& name) { return !name.starts_with("t-0."); });
+    return names;
   }
   // Through `node` as the leader.
   void ExpectAllReadableOn(NodeId node) {
@@ -423,6 +438,53 @@ TEST_F(DiskTest, AMoveKeepsTheFilesOfADamagedLogThatCouldNotBeSetAside) {
   ASSERT_TRUE(cluster().Move("t", {cluster().LeaderOf("t")}));
   EXPECT_TRUE(cluster().RunUntil([&] { return cluster().core(node).cluster_problem().empty(); }));
   EXPECT_THAT(*cluster().files(node).List("/data"), Contains(HasSubstr(".moved_")));
+}
+
+TEST_F(DiskTest, ADamagedLogIsSetAsideOnceTheDiskHasSpace) {
+  Fill(3);
+  const NodeId node = Follower();
+  DamageAndFailToSetAside(node);
+  cluster().rows(node).SetFaults(nullptr);
+  EXPECT_TRUE(cluster().RunUntil([&] { return HasKeptAside(node); }));
+  EXPECT_TRUE(IsSure(node));
+  EXPECT_TRUE(HasFullIsr());
+}
+
+TEST_F(DiskTest, AMovedReplicaIsDeletedAfterATemporaryError) {
+  Fill(3, {{"file.delete.delay.ms", "0"}});
+  const NodeId node = Follower();
+  int failures = 0;
+  cluster().files(node).SetFaults([&](Call call, const std::string& path) {
+    return call == Call::kRemove && absl::EndsWith(path, ".damaged") && ++failures <= 2 ? EMFILE
+                                                                                        : 0;
+  });
+  ASSERT_TRUE(cluster().Move("t", {cluster().LeaderOf("t")}));
+  EXPECT_TRUE(cluster().RunUntil([&] { return DirectoriesOfLog(node).empty(); }));
+  EXPECT_GT(failures, 2);
+  cluster().files(node).SetFaults(nullptr);
+}
+
+TEST_F(DiskTest, ALogThatCannotBeOpenedIsDeletedWithItsTopic) {
+  Fill(3, {{"file.delete.delay.ms", "0"}});
+  const NodeId node = Follower();
+  RestartAndFailToOpen(node);
+  BrokerCore& broker = cluster().core(node);
+  broker.AskController(DeleteTopics{{broker.image()->FindTopic("t")->id}},
+                       cluster().clock().Mono() + Millis(10000), 0, [](const auto&) {});
+  EXPECT_TRUE(cluster().RunUntil([&] { return DirectoriesOfLog(node).empty(); }));
+}
+
+TEST_F(DiskTest, AMoveKeepsALogThatCannotBeOpenedUnderAnotherName) {
+  Fill(3);
+  const NodeId node = Follower();
+  RestartAndFailToOpen(node);
+  const NodeId leader = cluster().LeaderOf("t");
+  ASSERT_TRUE(cluster().Move("t", {leader}));
+  EXPECT_TRUE(cluster().RunUntil([&] { return cluster().core(node).cluster_problem().empty(); }));
+  EXPECT_THAT(DirectoriesOfLog(node), ::testing::ElementsAre(HasSubstr(".moved_")));
+  ASSERT_TRUE(cluster().Move("t", {leader, node}));
+  EXPECT_TRUE(cluster().RunUntil([&] { return cluster().IsrOf("t").size() == 2; }));
+  EXPECT_THAT(DirectoriesOfLog(node), Contains(HasSubstr(".moved_")));
 }
 
 TEST_F(DiskTest, AReplicaThatWasNeverOpenedForAFullDiskGoesWithItsTopic) {
