@@ -8,7 +8,7 @@
 namespace garam::storage {
 
 bool SegmentRange::IsStillVerified(File& open, size_t skipped, size_t count) const {
-  // In this order, because another thread's read changes the version before it brings the pages.
+  // In this order, because another thread changes the version before it reads a missing page.
   const int64_t from = begin.position + static_cast<int64_t>(skipped);
   return cache_version && !file->is_damaged() && open.IsCached(from, count) &&
          open.ChangedFrom(*cache_version) >= from + static_cast<int64_t>(count);
@@ -16,6 +16,9 @@ bool SegmentRange::IsStillVerified(File& open, size_t skipped, size_t count) con
 
 absl::StatusOr<std::optional<size_t>> SegmentRange::TrySend(int socket, size_t skipped,
                                                             size_t count) const {
+  // The kernel reads a page that is evicted during the call from the disk. That changes the cache
+  // version, so the check before the last byte keeps the client from getting a complete response.
+  if (skipped + count == size() && count > 1) --count;
   const std::shared_ptr<File> open = file->GetIfOpen();
   if (open == nullptr || !IsStillVerified(*open, skipped, count)) return std::optional<size_t>();
   return open->TrySend(socket, begin.position + static_cast<int64_t>(skipped), count);

@@ -28,7 +28,8 @@ struct SegmentRange {
 
   // Whether `count` bytes after the first `skipped` of the range are cached and unchanged.
   bool IsStillVerified(File& open, size_t skipped, size_t count) const;
-  // As File::TrySend. It also returns nothing unless those bytes are still verified.
+  // As File::TrySend. It also returns nothing unless those bytes are still verified, and sends the
+  // last byte of the range only in a call of its own.
   absl::StatusOr<std::optional<size_t>> TrySend(int socket, size_t skipped, size_t count) const;
   // Reads and verifies the whole range. IsDamaged if the file has other bytes now.
   absl::StatusOr<Bytes> Load(IoMode mode = IoMode::kWait) const;

@@ -147,6 +147,16 @@ TEST_F(ResponseQueueTest, ARangeOfAnotherCacheVersionMustBeLoaded) {
   EXPECT_EQ(Finish(), 1);
 }
 
+TEST_F(ResponseQueueTest, TheLastByteOfARangeIsWithheldIfAPageWasEvictedDuringTheSend) {
+  Push({""});
+  const std::shared_ptr<const storage::SegmentRange> range = queue_.first_range();
+  const size_t last = range->size() - 1;
+  EXPECT_EQ(range->TrySend(sockets_.sender(), last - 9, 10).value(), 9U);
+  if (!storage::EvictFrom(file_->path(), 0)) GTEST_SKIP() << storage::kCannotEvict;
+  file_->Get().value()->Prefetch(0, static_cast<size_t>(range->end.position));
+  EXPECT_EQ(range->TrySend(sockets_.sender(), last, 1).value(), std::nullopt);
+}
+
 TEST_F(ResponseQueueTest, AnEvictedRangeMustBeLoaded) {
   Push({"header", "", "end"});
   if (!storage::EvictFrom(file_->path(), 0)) GTEST_SKIP() << storage::kCannotEvict;
