@@ -111,16 +111,17 @@ void LogCompaction::Run(storage::CompactionInput input, int64_t bytes_per_second
 
 void LogCompaction::Next() {
   busy_ = true;
-  context_.shard.pool().SubmitBackground([self = shared_from_this(),
-                                          &home = context_.shard.executor(), run = run_,
-                                          &files = context_.shard.log_env().fs,
-                                          directory = context_.replica.log().dir()] {
+  Task step = [self = shared_from_this(), &home = context_.shard.executor(), run = run_,
+               &files = context_.shard.log_env().fs, directory = context_.replica.log().dir()] {
     Step did = run->Step(kStepBytes);
     home.Post([self, did = std::move(did), needs_space = storage::IsNearlyFull(files, directory)] {
       self->is_urgent_ |= needs_space;
       self->OnStep(did);
     });
-  });
+  };
+  // A background thread gets almost no time on busy cores.
+  if (is_urgent_) return context_.shard.pool().SubmitBulk(std::move(step));
+  context_.shard.pool().SubmitBackground(std::move(step));
 }
 
 void LogCompaction::OnStep(const Step& did) {
