@@ -8,6 +8,7 @@
 #include <future>
 #include <optional>
 
+#include "common/check.h"
 #include "common/thread_priority.h"
 
 namespace garam {
@@ -103,7 +104,7 @@ void ShardLoop::Post(Task task) {
 void ShardLoop::WaitForWakeup() {
   wakeup_.async_read_some(boost::asio::buffer(&wakeup_count_, sizeof(wakeup_count_)),
                           [this](const boost::system::error_code& error, size_t /*bytes*/) {
-                            if (error) return;
+                            GARAM_CHECK(!error, "{}: {}", name_, error.message());
                             RunPosted();
                             WaitForWakeup();
                           });

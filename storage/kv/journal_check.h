@@ -1,6 +1,7 @@
 // Distinguishes a damaged RocksDB write-ahead log (journal) from one whose tail a crash has torn.
 // RocksDB cannot do this: each of its recovery modes mistakes some corruption for the end of the
-// journal, and silently drops the writes after it (docs/design/disks.md#damaged-journals).
+// journal, and silently drops the writes after it
+// (docs/design/disks.md#a-damaged-write-ahead-log).
 //
 // Threads: any; a pure function.
 #pragma once

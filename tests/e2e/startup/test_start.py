@@ -1,9 +1,10 @@
 """A broker that cannot start says why in one line and ends with an error; the others do not care."""
 import shutil
+import subprocess
 
 import pytest
 
-from support.cluster import refusal
+from support.cluster import program, refusal
 
 
 def test_a_port_in_use_is_named(make_cluster):
@@ -43,6 +44,11 @@ def test_the_data_folder_of_another_cluster_is_refused(make_cluster):
     shutil.copytree(other[1].data, one[1].data)
     assert "cluster" in refusal(one[1])
     one.wait_ready(nodes=[2, 3])
+
+
+def test_no_library_is_loaded_from_the_working_directory(tmp_path):
+    (tmp_path / "libm.so.6").write_text("not a library")
+    assert subprocess.run([program(), "--version"], cwd=tmp_path, check=False).returncode == 0
 
 
 @pytest.mark.parametrize("key, value, named", [
