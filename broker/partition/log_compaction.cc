@@ -95,18 +95,17 @@ void LogCompaction::Run(storage::CompactionInput input, int64_t bytes_per_second
   is_urgent_ = log_bytes > kPacedBytesMax;
   busy_ = true;
   // The map and the list of aborted transactions may be large: making them is work for the pool.
-  context_.shard.pool().SubmitBackground(
-      [self = shared_from_this(), &home = context_.shard.executor(),
-       &files = context_.shard.log_env().fs, input = std::move(input),
-       transactions = producers_.transactions(),
-       start = context_.replica.log().start_offset()]() mutable {
-        input.aborted = transactions.AbortedIn(start, input.segments.back().end.offset);
-        auto run = std::make_shared<storage::CompactionRun>(files, std::move(input));
-        home.Post([self, run = std::move(run)]() mutable {
-          self->run_ = std::move(run);
-          self->OnStep(storage::CompactionRun::Did::kSome);
-        });
-      });
+  Submit([self = shared_from_this(), &home = context_.shard.executor(),
+          &files = context_.shard.log_env().fs, input = std::move(input),
+          transactions = producers_.transactions(),
+          start = context_.replica.log().start_offset()]() mutable {
+    input.aborted = transactions.AbortedIn(start, input.segments.back().end.offset);
+    auto run = std::make_shared<storage::CompactionRun>(files, std::move(input));
+    home.Post([self, run = std::move(run)]() mutable {
+      self->run_ = std::move(run);
+      self->OnStep(storage::CompactionRun::Did::kSome);
+    });
+  });
 }
 
 void LogCompaction::Next() {
@@ -119,9 +118,13 @@ void LogCompaction::Next() {
       self->OnStep(did);
     });
   };
-  // A background thread gets almost no time on busy cores.
-  if (is_urgent_) return context_.shard.pool().SubmitBulk(std::move(step));
-  context_.shard.pool().SubmitBackground(std::move(step));
+  Submit(std::move(step));
+}
+
+// A background thread gets almost no time on busy cores.
+void LogCompaction::Submit(Task job) {
+  if (is_urgent_) return context_.shard.pool().SubmitBulk(std::move(job));
+  context_.shard.pool().SubmitBackground(std::move(job));
 }
 
 void LogCompaction::OnStep(const Step& did) {
@@ -173,13 +176,12 @@ void LogCompaction::End(absl::Status status) {
   if (run_ == nullptr) return Ended(status, {});
   busy_ = true;
   const CompactionDone did{run_->bytes_read(), run_->bytes_written(), run_->records_dropped()};
-  context_.shard.pool().SubmitBackground(
-      [self = shared_from_this(), &home = context_.shard.executor(),
-       run = std::exchange(run_, nullptr), status = std::move(status), did]() mutable {
-        run->Discard();
-        run = nullptr;
-        home.Post([self, status = std::move(status), did] { self->Ended(status, did); });
-      });
+  Submit([self = shared_from_this(), &home = context_.shard.executor(),
+          run = std::exchange(run_, nullptr), status = std::move(status), did]() mutable {
+    run->Discard();
+    run = nullptr;
+    home.Post([self, status = std::move(status), did] { self->Ended(status, did); });
+  });
 }
 
 void LogCompaction::Ended(const absl::Status& status, const CompactionDone& did) {

@@ -67,6 +67,7 @@ class LogCompaction final : public std::enable_shared_from_this<LogCompaction> {
 
   void Run(storage::CompactionInput input, int64_t bytes_per_second);
   void Next();
+  void Submit(Task job);
   void ScheduleNext();
   bool IsRunning() const { return run_ != nullptr && !stopped_ && !abandoned_; }
   void OnStep(const Step& did);

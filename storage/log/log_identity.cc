@@ -66,7 +66,7 @@ absl::Status ClaimFolder(FileSystem& fs, const std::string& dir, const LogIdenti
   const absl::StatusOr<LogIdentity> found = ReadLogIdentity(fs, dir);
   if (found.ok()) {
     if (found->group == identity.group) return absl::OkStatus();
-    return MakeError(Errc::kStorage,
+    return MakeError(Errc::kStorage, absl::StatusCode::kAlreadyExists,
                      absl::StrCat(dir, " holds the log of ", PartitionName(*found), " (Raft ID ",
                                   found->group.value(), "), not of ", PartitionName(identity),
                                   " (Raft ID ", identity.group.value(), ")"));

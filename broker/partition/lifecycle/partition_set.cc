@@ -136,7 +136,7 @@ void PartitionSet::ForgetLeft(RaftGroupId group, const ReplicaImage* here) {
     if (here != nullptr && here->since == found->second.since) return;
     entries_.erase(found);
   }
-  // An earlier attempt to open the replica may have reported a temporary error.
+  // The broker may have reported that it cannot open the replica.
   options_.on_can_append(group, absl::OkStatus());
 }
 
@@ -338,8 +338,10 @@ void PartitionSet::OnOpened(std::shared_ptr<DataPartition> partition, const Open
   if (!status.ok()) CannotOpen(opening.identity, status);
   if (!status.ok() || found->left) {
     std::lock_guard lock(mutex_);
-    entries_.at(group).left = status.ok();
-    entries_.at(group).failed = !status.ok() && !storage::IsPassing(status);
+    Entry& entry = entries_.at(group);
+    // A directory that has the log of another partition must not be removed with this one.
+    entry.left = status.ok() || absl::IsAlreadyExists(status);
+    entry.failed = !entry.left && !storage::IsPassing(status);
     return;
   }
   options_.on_can_append(group, absl::OkStatus());

@@ -120,7 +120,7 @@ class PartitionSet {
     bool open = false;
     bool leaving = false;
     bool closing = false;  // Its close waits or is under way.
-    bool left = false;     // It has left after that image. Nothing is open.
+    bool left = false;     // It has left after that image, or its directory is another log's.
     bool failed = false;   // Its opening has failed, and is not tried again.
     Leave why = Leave::kDeleted;
   };

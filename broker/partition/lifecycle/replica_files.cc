@@ -87,6 +87,10 @@ absl::Status Succeed(const storage::LogEnv& env, const ReplicaOpening& opening,
   RETURN_IF_ERROR(store.SaveSince(group, *previous + 1));
   RETURN_IF_ERROR(
       KeepMoved(env, opening.identity, storage::AsideFolder(opening.folder), *previous));
+  // The earlier replica's log was to be kept, but could not be renamed.
+  ASSIGN_OR_RETURN(const std::optional<std::string> doubt, store.LoadUnflushed(group));
+  if (doubt == storage::kDamagedLog)
+    RETURN_IF_ERROR(KeepMoved(env, opening.identity, opening.folder, *previous));
   return RemoveLog(env, opening.identity, opening.folder);
 }
 
@@ -138,11 +142,13 @@ absl::Status RemoveReplicaFiles(const storage::LogEnv& env, const storage::LogId
   // First: an older image, after a loss of power, must not make a voter of what is left.
   absl::Status removed = is_moved ? store.SaveSince(identity.group, since + 1) : absl::OkStatus();
   // GiveUp deletes the directories that are not renamed here, and syncs the new names.
-  if (removed.ok() && is_moved) {
-    removed = KeepMoved(env, identity, storage::AsideFolder(folder), since);
-  }
   if (removed.ok() && why == LeaveReason::kStranded) {
     removed = KeepMoved(env, identity, folder, since);
+    // This row keeps a later replica from deleting the log.
+    if (!removed.ok()) RETURN_IF_ERROR(store.SaveUnflushed({identity.group}, storage::kDamagedLog));
+  }
+  if (removed.ok() && is_moved) {
+    removed = KeepMoved(env, identity, storage::AsideFolder(folder), since);
   }
   if (removed.ok() && why == LeaveReason::kDamaged) {
     removed = SetAside(env, identity.group, folder);

@@ -487,6 +487,21 @@ TEST_F(DiskTest, AMoveKeepsALogThatCannotBeOpenedUnderAnotherName) {
   EXPECT_THAT(DirectoriesOfLog(node), Contains(HasSubstr(".moved_")));
 }
 
+TEST_F(DiskTest, AReturningReplicaKeepsALogThatCouldNotBeRenamed) {
+  Fill(3);
+  const NodeId node = Follower();
+  RestartAndFailToOpen(node);
+  const std::string log = DirectoriesOfLog(node).front();
+  ASSERT_TRUE(cluster().files(node).MakeDirectory("/data/" + log + ".moved_0").ok());
+  const NodeId leader = cluster().LeaderOf("t");
+  ASSERT_TRUE(cluster().Move("t", {leader}));
+  EXPECT_TRUE(cluster().RunUntil([&] { return cluster().core(node).cluster_problem().empty(); }));
+  ASSERT_THAT(DirectoriesOfLog(node), Contains(log));
+  ASSERT_TRUE(cluster().Move("t", {leader, node}));
+  EXPECT_TRUE(cluster().RunUntil([&] { return cluster().IsrOf("t").size() == 2; }));
+  EXPECT_THAT(DirectoriesOfLog(node), Contains(log + ".moved_1"));
+}
+
 TEST_F(DiskTest, AReplicaThatWasNeverOpenedForAFullDiskGoesWithItsTopic) {
   Fill(3);
   const NodeId full = Follower();
