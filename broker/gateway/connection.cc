@@ -44,17 +44,16 @@ bool BringsData(kafka::ApiKey api) {
 constexpr Duration kClosableAfter = Millis(1000);
 constexpr Duration kPeerCheckInterval = Millis(500);
 
-// On the send pool. Beside producers, pauses between the slices keep the kernel and the consumers
-// on this host from occupying a core for milliseconds at a time.
+// On the send pool. Beside producers, the thread yields its core between the slices, because it
+// would otherwise occupy the core for milliseconds at a time.
 absl::StatusOr<ResponseQueue::Stop> SendInBulk(ResponseQueue& output, ByteStream& stream,
                                                Broker& broker) {
   constexpr size_t kSliceBytes = 1 << 20;
-  constexpr Duration kPause = Micros(200);
   if (!broker.has_active_producers()) return output.Send(stream, kPoolSendBytesMax, broker.clock());
   for (size_t sent = 0; sent < kPoolSendBytesMax; sent += kSliceBytes) {
     absl::StatusOr<ResponseQueue::Stop> stop = output.Send(stream, kSliceBytes, broker.clock());
     if (!stop.ok() || *stop != ResponseQueue::Stop::kLimit) return stop;
-    std::this_thread::sleep_for(kPause);
+    std::this_thread::yield();
   }
   return ResponseQueue::Stop::kLimit;
 }
