@@ -54,9 +54,11 @@ SHOWN = {
           for metric in ("p50", "p99", "consumers' rate")),
         ("S7", "producer without consumers, p99", "produce p99 without readers"),
         ("S7", "cold, 4 consumers, producer's p99", "produce p99 beside four cold readers"),
+        ("S7", "cold, 1 consumer, rate", "one cold reader"),
         ("S7", "cold, 4 consumers, rate", "four cold readers"),
         ("S10", f"{COPY}, rate", "start and copy on an idle cluster"),
         ("S10", f"{COPY}, producer's p50 relative to before", "rise of produce p50 during a copy"),
+        ("S10", f"{COPY}, producer's p99 relative to before", "rise of produce p99 during a copy"),
         ("S2", "each system's kafka-producer-perf-test on Garam, rate", "each kafka-producer-perf-test on Garam"),
         ("S5", "12 partitions, Java, defaults, rate", "12 partitions, Java, defaults"),
         ("S5", "1,000 partitions, Java, defaults, rate", "1,000 partitions, Java, defaults"),
@@ -66,7 +68,8 @@ SHOWN = {
     "mixed": tuple(("mixed load", f"for 900 s, {metric.label}", metric.label) for metric in OVER_TIME),
 }
 #: By the name of a data file, which holds one run: the tables that show it.
-TABLES = {"scenarios": ("load", "operation"), "contested": ("contested",), "mixed": ("mixed",)}
+TABLES = {"scenarios": ("load", "operation"), "contested": ("contested",), "mixed": ("mixed",),
+          "replays": (), "delay": ()}
 
 
 def statistics_of(samples: list[float]) -> list[str]:
