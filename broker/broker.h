@@ -56,8 +56,6 @@ class Broker {
   virtual BlockingPool& heavy_pool(size_t shard) = 0;
   // For work that waits for the disk. Any thread.
   virtual BlockingPool& disk_pool() = 0;
-  // Whether producers are writing to replicas on this broker. Any thread.
-  virtual bool has_active_producers() { return false; }
 
   // The cluster's metadata as applied here. Any thread.
   virtual std::shared_ptr<const MetadataImage> image() const = 0;

@@ -113,9 +113,6 @@ class BrokerCore final : public Broker {
   Executor& executor(size_t shard) override { return *env_.executors[shard]; }
   BlockingPool& heavy_pool(size_t shard) override { return shards_[shard]->heavy_pool(); }
   BlockingPool& disk_pool() override { return pool_; }
-  bool has_active_producers() override {
-    return background_budget_.HasRecentWrites(env_.clock.Mono());
-  }
   std::shared_ptr<const MetadataImage> image() const override { return cluster_.image(); }
   std::set<NodeId> live_brokers() const override { return cluster_.live_brokers(); }
   bool is_failing_over() const override { return cluster_.is_failing_over(); }

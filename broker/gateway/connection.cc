@@ -1,7 +1,6 @@
 #include "broker/gateway/connection.h"
 
 #include <array>
-#include <thread>
 #include <utility>
 
 #include "broker/gateway/dispatch.h"
@@ -43,20 +42,6 @@ bool BringsData(kafka::ApiKey api) {
 // not reconnect constantly.
 constexpr Duration kClosableAfter = Millis(1000);
 constexpr Duration kPeerCheckInterval = Millis(500);
-
-// On the send pool. Beside producers, the thread yields its core between the slices, because it
-// would otherwise occupy the core for milliseconds at a time.
-absl::StatusOr<ResponseQueue::Stop> SendInBulk(ResponseQueue& output, ByteStream& stream,
-                                               Broker& broker) {
-  constexpr size_t kSliceBytes = 1 << 20;
-  if (!broker.has_active_producers()) return output.Send(stream, kPoolSendBytesMax, broker.clock());
-  for (size_t sent = 0; sent < kPoolSendBytesMax; sent += kSliceBytes) {
-    absl::StatusOr<ResponseQueue::Stop> stop = output.Send(stream, kSliceBytes, broker.clock());
-    if (!stop.ok() || *stop != ResponseQueue::Stop::kLimit) return stop;
-    std::this_thread::yield();
-  }
-  return ResponseQueue::Stop::kLimit;
-}
 
 }  // namespace
 
@@ -329,11 +314,9 @@ bool Connection::SendsRanges() {
 // would then wait for a core whenever a producer's request wakes it.
 void Connection::SendOnPool(bool is_large) {
   sends_on_pool_ = true;
-  Task job = [self = shared_from_this(), stream = stream_.get(), is_large]() mutable {
+  Task job = [self = shared_from_this(), stream = stream_.get()]() mutable {
     const uint64_t sent_before = self->output_.sent_bytes();
-    Broker& broker = self->services_->broker;
-    auto stop = is_large ? SendInBulk(self->output_, *stream, broker)
-                         : self->output_.Send(*stream, kPoolSendBytesMax, broker.clock());
+    auto stop = self->output_.Send(*stream, kPoolSendBytesMax, self->services_->broker.clock());
     Executor& home = self->services_->executor();
     home.Post([self = std::move(self), stop = std::move(stop), sent_before] {
       self->sends_on_pool_ = false;

@@ -40,7 +40,6 @@ void BackgroundBudget::OnProducerWrite(size_t bytes, Duration latency, MonoTime 
   EndIntervals(now);
   interval_.producer_bytes += static_cast<int64_t>(bytes);
   ++interval_.writes;
-  recent_until_ = now + RateControl::kInterval;
   interval_.write_time += latency;
 }
 
@@ -56,11 +55,6 @@ void BackgroundBudget::OnPeerHasSlowWrites(NodeId peer, MonoTime now) {
   std::erase_if(last_sent_,
                 [now](const auto& sent) { return now - sent.second > kPeerAffectedFor; });
   if (last_sent_.contains(peer)) interval_.slows_peer = true;
-}
-
-bool BackgroundBudget::HasRecentWrites(MonoTime now) {
-  const MutexLock lock(mutex_);
-  return now < recent_until_;
 }
 
 bool BackgroundBudget::HasSlowWrites(MonoTime now) {

@@ -33,8 +33,6 @@ class BackgroundBudget {
   // The heartbeat of `peer` says that it has slow writes.
   void OnPeerHasSlowWrites(NodeId peer, MonoTime now);
 
-  // Whether producers have written within the last RateControl::kInterval.
-  bool HasRecentWrites(MonoTime now);
   bool HasSlowWrites(MonoTime now);
   // In bytes per second.
   double Rate(MonoTime now);
@@ -46,7 +44,6 @@ class BackgroundBudget {
   RateControl control_ ABSL_GUARDED_BY(mutex_);
   RateControl::Interval interval_ ABSL_GUARDED_BY(mutex_);
   MonoTime interval_end_ ABSL_GUARDED_BY(mutex_){};
-  MonoTime recent_until_ ABSL_GUARDED_BY(mutex_){};
   std::array<MonoTime, kBackgroundWorkKinds> free_at_ ABSL_GUARDED_BY(mutex_){};
   std::map<NodeId, MonoTime> last_sent_ ABSL_GUARDED_BY(mutex_);
 };

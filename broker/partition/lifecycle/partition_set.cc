@@ -121,8 +121,8 @@ void PartitionSet::GiveUp(RaftGroupId group, Leave why) {
     const bool is_kept =
         found->second.why == Leave::kStranded || found->second.why == Leave::kDamaged;
     found->second.why = is_kept && why == Leave::kMoved ? Leave::kStranded : why;
-    found->second.leaving = true;
-    if (!found->second.open && !found->second.failed) return;
+    if (!found->second.is_leaving()) found->second.departure = Departure::kWanted;
+    if (!found->second.can_close()) return;
   }
   Close(group);
 }
@@ -132,7 +132,7 @@ void PartitionSet::ForgetLeft(RaftGroupId group, const ReplicaImage* here) {
   {
     std::lock_guard lock(mutex_);
     auto found = entries_.find(group);
-    if (found == entries_.end() || !found->second.left) return;
+    if (found == entries_.end() || found->second.opened != Opened::kLeft) return;
     if (here != nullptr && here->since == found->second.since) return;
     entries_.erase(found);
   }
@@ -179,7 +179,7 @@ void PartitionSet::Configure(RaftGroupId group, const std::shared_ptr<const Topi
   Entry& entry = entries_.at(group);
   if (*config == *entry.config) return;
   entry.config = config;
-  if (entry.open) TellConfig(entry);
+  if (entry.is_open()) TellConfig(entry);
 }
 
 void PartitionSet::TellConfig(const Entry& entry) {
@@ -340,36 +340,32 @@ void PartitionSet::OnOpened(std::shared_ptr<DataPartition> partition, const Open
     std::lock_guard lock(mutex_);
     Entry& entry = entries_.at(group);
     // A directory that has the log of another partition must not be removed with this one.
-    entry.left = status.ok() || absl::IsAlreadyExists(status);
-    entry.failed = !entry.left && !storage::IsPassing(status);
+    if (status.ok() || absl::IsAlreadyExists(status)) {
+      entry.opened = Opened::kLeft;
+    } else if (!storage::IsPassing(status)) {
+      entry.opened = Opened::kFailed;
+    }
     return;
   }
   options_.on_can_append(group, absl::OkStatus());
   std::lock_guard lock(mutex_);
   Entry& entry = entries_.at(group);
-  entry.open = true;
+  entry.opened = Opened::kYes;
   if (entry.config != opening.config) TellConfig(entry);
 }
 
 void PartitionSet::OnTried(RaftGroupId group) {
   --busy_;
-  std::shared_ptr<DataPartition> opened;
-  bool leaving = false;
-  bool left = false;
-  bool failed = false;
+  Entry entry;
   {
     std::lock_guard lock(mutex_);
-    auto entry = entries_.find(group);
-    left = entry != entries_.end() && entry->second.left;
-    failed = entry != entries_.end() && entry->second.failed;
-    leaving = entry != entries_.end() && entry->second.leaving;
-    if (entry != entries_.end() && entry->second.open) opened = entry->second.partition;
+    if (auto found = entries_.find(group); found != entries_.end()) entry = found->second;
   }
-  if (opened != nullptr && stopped_) {
-    StopOne(opened);
-  } else if ((opened != nullptr || failed) && leaving) {
+  if (entry.is_open() && stopped_) {
+    StopOne(entry.partition);
+  } else if (entry.can_close() && entry.is_leaving()) {
     Close(group);
-  } else if (left && leaving && !stopped_) {
+  } else if (entry.opened == Opened::kLeft && entry.is_leaving() && !stopped_) {
     // The image has moved on while the replica was being opened.
     ForgetLeft(group, nullptr);
     options_.on_left(group);
@@ -381,7 +377,8 @@ void PartitionSet::Replace(RaftGroupId group) {
   {
     std::lock_guard lock(mutex_);
     auto found = entries_.find(group);
-    if (found == entries_.end() || std::exchange(found->second.leaving, true)) return;
+    if (found == entries_.end() || found->second.is_leaving()) return;
+    found->second.departure = Departure::kWanted;
     found->second.why = Leave::kDamaged;
     ++lives_[group];
   }
@@ -394,7 +391,8 @@ void PartitionSet::Close(RaftGroupId group) {
   {
     std::lock_guard lock(mutex_);
     auto found = entries_.find(group);
-    if (found == entries_.end() || std::exchange(found->second.closing, true)) return;
+    if (found == entries_.end() || found->second.departure == Departure::kClosing) return;
+    found->second.departure = Departure::kClosing;
   }
   remover_.Remove(group);
 }
@@ -404,7 +402,7 @@ LogRemover::Removal PartitionSet::RemovalOf(RaftGroupId group) {
   std::lock_guard lock(mutex_);
   Entry& entry = entries_.at(group);
   // A log that could not be opened may have records that the other replicas never received.
-  if (entry.failed && entry.why == Leave::kMoved) entry.why = Leave::kStranded;
+  if (entry.opened == Opened::kFailed && entry.why == Leave::kMoved) entry.why = Leave::kStranded;
   return {entry.partition, entry.identity, entry.since, entry.why};
 }
 
@@ -422,7 +420,7 @@ void PartitionSet::OnClosed(RaftGroupId group, Leave why, const absl::Status& re
       unremoved_.push_back(group);
       return RetryLater();
     }
-    found->second.closing = false;
+    found->second.departure = Departure::kWanted;
     // A disk that cannot be written takes no other replica either.
     if (why == Leave::kDamaged && found->second.why == why && !removed.ok()) return;
     if (found->second.why != why) {
@@ -477,14 +475,14 @@ void PartitionSet::Stop(Task closed) {
 std::shared_ptr<DataPartition> PartitionSet::Find(RaftGroupId group) const {
   std::lock_guard lock(mutex_);
   auto found = entries_.find(group);
-  if (found == entries_.end() || !found->second.open || found->second.leaving) return nullptr;
+  if (found == entries_.end() || !found->second.is_serving()) return nullptr;
   return found->second.partition;
 }
 
 std::shared_ptr<DataPartition> PartitionSet::FindFrom(RaftGroupId group) const {
   std::lock_guard lock(mutex_);
   for (auto at = entries_.lower_bound(group); at != entries_.end(); ++at) {
-    if (at->second.open && !at->second.leaving) return at->second.partition;
+    if (at->second.is_serving()) return at->second.partition;
   }
   return nullptr;
 }
@@ -494,7 +492,7 @@ std::vector<std::shared_ptr<DataPartition>> PartitionSet::All() const {
   std::vector<std::shared_ptr<DataPartition>> all;
   all.reserve(entries_.size());
   for (const auto& [group, entry] : entries_) {
-    if (entry.open && !entry.leaving) all.push_back(entry.partition);
+    if (entry.is_serving()) all.push_back(entry.partition);
   }
   return all;
 }

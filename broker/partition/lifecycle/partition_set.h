@@ -109,7 +109,20 @@ class PartitionSet {
     std::shared_ptr<DataPartition> partition;
     std::optional<absl::StatusOr<Found>> found;  // Unset if the broker began to stop first.
   };
+  enum class Opened {
+    kNotYet,
+    kYes,
+    kLeft,    // It has left after that image, or its directory is another log's.
+    kFailed,  // It is not tried again.
+  };
+  // kClosing: its close waits or is under way.
+  enum class Departure { kNone, kWanted, kClosing };
   struct Entry {
+    bool is_open() const { return opened == Opened::kYes; }
+    bool is_leaving() const { return departure != Departure::kNone; }
+    bool is_serving() const { return is_open() && !is_leaving(); }
+    bool can_close() const { return is_open() || opened == Opened::kFailed; }
+
     std::shared_ptr<DataPartition> partition;  // Null until its opening starts.
     storage::LogIdentity identity;
     std::shared_ptr<const TopicConfig> config;  // As reconciled last.
@@ -117,11 +130,8 @@ class PartitionSet {
     raft::WantedMembers wanted;                 // As the partition was told.
     NodeId preferred = kNoNode;                 // The same.
     size_t replication_factor = 0;              // The same.
-    bool open = false;
-    bool leaving = false;
-    bool closing = false;  // Its close waits or is under way.
-    bool left = false;     // It has left after that image, or its directory is another log's.
-    bool failed = false;   // Its opening has failed, and is not tried again.
+    Opened opened = Opened::kNotYet;
+    Departure departure = Departure::kNone;
     Leave why = Leave::kDeleted;
   };
 

@@ -26,11 +26,8 @@ TEST_F(BackgroundBudgetTest, AStepBeginsWhenTheRateHasPaidForTheEarlierOnes) {
 }
 
 TEST_F(BackgroundBudgetTest, TheLimitEndsAfterProducersHaveStopped) {
-  EXPECT_FALSE(budget_.HasRecentWrites(now_));
   budget_.OnProducerWrite(kMiB, Millis(1), now_);
-  EXPECT_TRUE(budget_.HasRecentWrites(now_));
   EXPECT_DOUBLE_EQ(RateOfNextInterval(), 11 * kMiB);
-  EXPECT_FALSE(budget_.HasRecentWrites(now_));
   EXPECT_GE(budget_.Rate(now_ + std::chrono::hours(1)), RateControl::kUnlimited);
 }
 
