@@ -10,7 +10,7 @@ garam_library(garam_share SOURCES share/*.cc DEPS garam_common garam_metrics)
 garam_library(garam_broker
   SOURCES *.cc cluster/ cluster_metrics/ events/ partition/ peers/*.cc quota/ records/ replica/ share/cluster/
           transactions/ upkeep/
-  COLD cluster/stop/
+  COLD cluster/stop/ partition/tiering/
   DEPS garam_compaction garam_config garam_metadata garam_groups garam_metrics garam_raft
        garam_share garam_proto garam_storage garam_transactions garam_common
        absl::btree absl::flat_hash_map absl::flat_hash_set absl::function_ref)

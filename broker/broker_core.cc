@@ -10,6 +10,7 @@
 #include "broker/share/cluster/cluster_share_backend.h"
 #include "broker/share/share_service.h"
 #include "broker/transactions/transaction_server.h"
+#include "broker/upkeep/deleted_topic_sweep.h"
 #include "common/status.h"
 #include "coordinator/metadata/controller/internal_topics.h"
 #include "coordinator/metadata/image/cluster_level.h"
@@ -203,7 +204,8 @@ PartitionSet::Options BrokerCore::SetOptions() {
           [this] {
             const Replica* const metadata = cluster_.metadata_replica();
             return metadata != nullptr && metadata->core().has_live_leader();
-          }};
+          },
+          remote_};
 }
 
 void BrokerCore::MakeShards(PeerControl& control, PeerStreams& streams) {
@@ -253,6 +255,7 @@ void BrokerCore::MakeShards(PeerControl& control, PeerStreams& streams) {
 void BrokerCore::Start(PeerControl& control, PeerStreams& streams) {
   event_log_.Add({.kind = EventKind::kStarted});
   MakeShards(control, streams);
+  MakeTiering();
   partitions_ = std::make_unique<PartitionSet>(SetOptions());
   BackgroundTasks::Env upkeep{{env_.executors, env_.clock, *partitions_, shards_[0]->background()},
                               env_.random,
@@ -327,6 +330,7 @@ void BrokerCore::OnOpened(std::shared_ptr<const MetadataImage> image) {
   seen_ = std::move(image);
   quotas_.SetQuotas(*seen_->client_quotas());
   partitions_->Start(seen_);
+  if (deleted_topic_sweep_) deleted_topic_sweep_->Follow(*seen_);
   StartDeadLetterSearch();
 }
 
@@ -334,6 +338,7 @@ void BrokerCore::OnApplied(const MetadataImage::Applied& applied) {
   DropOffsets(applied);
   seen_ = applied.image;
   partitions_->Follow(applied);
+  if (deleted_topic_sweep_) deleted_topic_sweep_->Follow(*seen_);
   StartDeadLetterSearch();
   if (applied.brokers_changed || applied.broker_configs_changed) FollowSettings(*applied.image);
   if (applied.client_quotas_changed) quotas_.SetQuotas(*applied.image->client_quotas());
@@ -581,6 +586,7 @@ void BrokerCore::AddMetrics(Metrics& own, Metrics& cluster) {
     cluster_.degradation().CollectMetrics(sink);
     partitions_->CollectMetrics(sink);
     background_tasks_->CollectMetrics(sink);
+    CollectTieringMetrics(sink);
     shares_->CollectMetrics(sink);
     share_backend_->CollectMetrics(sink);
     const absl::StatusOr<storage::FileSystem::Space> space = DiskSpace();

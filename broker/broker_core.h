@@ -38,10 +38,12 @@
 #include "storage/files/descriptor_cache.h"
 #include "storage/files/file_system.h"
 #include "storage/kv/kv_store.h"
+#include "storage/remote/object_store.h"
 
 namespace garam {
 
 class ClusterShareBackend;
+class DeletedTopicSweep;
 
 class BrokerCore final : public Broker {
  public:
@@ -64,6 +66,10 @@ class BrokerCore final : public Broker {
     storage::DiskProbe* disk_probe = nullptr;  // Null: degraded nodes are not detected.
     // For jobs that use no disk, because a hung disk blocks all threads of `pool`. Null: `pool`.
     BlockingPool* compute_pool = nullptr;
+    // For tiered storage; null without it. The pools are for downloads and for uploads.
+    storage::ObjectStore* object_store = nullptr;
+    BlockingPool* remote_read_pool = nullptr;
+    BlockingPool* remote_write_pool = nullptr;
   };
 
   BrokerCore(BrokerConfig config, Env env);
@@ -151,6 +157,10 @@ class BrokerCore final : public Broker {
   void MakeShards(PeerControl& control, PeerStreams& streams);
   void MakeShares(PeerStreams& streams);
   void StartDeadLetterSearch();
+  // broker_core_tiering.cc
+  void MakeTiering();
+  void StopTiering();
+  void CollectTieringMetrics(MetricSink& sink);
 
   void OnOpened(std::shared_ptr<const MetadataImage> image);
   void OnApplied(const MetadataImage::Applied& applied);
@@ -178,6 +188,10 @@ class BrokerCore final : public Broker {
   CountedPool pool_;
   CountedPool::Branch compute_pool_{pool_,
                                     env_.compute_pool != nullptr ? *env_.compute_pool : env_.pool};
+  CountedPool::Branch remote_read_pool_{pool_,
+                                        env_.object_store ? *env_.remote_read_pool : env_.pool};
+  CountedPool::Branch remote_write_pool_{pool_,
+                                         env_.object_store ? *env_.remote_write_pool : env_.pool};
   ReplicationThrottle throttle_;
   BackgroundBudget background_budget_{static_cast<double>(config_.background_bytes_per_second_min)};
   std::vector<std::unique_ptr<Shard>> shards_;
@@ -185,6 +199,8 @@ class BrokerCore final : public Broker {
   ProducerIds producer_ids_;      // Executor 0.
   QuorumMetrics quorum_metrics_;  // Executor 0.
   QuotaManager quotas_;
+  std::shared_ptr<RemoteStorage> remote_;
+  std::unique_ptr<DeletedTopicSweep> deleted_topic_sweep_;  // Executor 0; null without a store.
   std::unique_ptr<PartitionSet> partitions_;
   std::unique_ptr<BackgroundTasks> background_tasks_;
   std::unique_ptr<ClusterMetricsCollector> metrics_collector_;

@@ -76,6 +76,7 @@ void BrokerCore::Stop(Task done) {
       shard->executor().Post([shard = shard.get()] { shard->StopWitnesses(); });
     }
     partitions_->Stop([this, done = std::move(done)]() mutable {
+      StopTiering();
       cluster_.Close([this, done = std::move(done)]() mutable { FinishStop(std::move(done)); });
     });
   });

@@ -70,6 +70,7 @@ class MemoryBudget {
 
   // Whether TryCharge would let `bytes` in now.
   bool Fits(size_t bytes) const { return waiting_.load() == 0 && FitsIn(used_.load(), bytes); }
+  bool has_waiters() const { return waiting_.load() > 0; }
   size_t used() const { return used_.load(); }
   size_t bytes_max() const { return bytes_max_; }
   // What is free below the limit.

@@ -108,6 +108,15 @@ enum class Mutation : uint8_t {
   kOneWayPeerIsUp,             // A peer that does not hear this node is not suspected.
   kDisksNotCompared,           // A disk is degraded although the others are as slow.
   kDegradedStaysInIsr,         // A follower with a degraded disk stays in the ISR.
+  // Tiered storage.
+  kRemoteEpochIgnored,       // A reader takes an object from before an unclean election.
+  kRemoteAbortsOmitted,      // A remote read lists no aborted transactions.
+  kUploadsUnstable,          // A segment with an open transaction is uploaded.
+  kLocalDeletionUnverified,  // Local segments are deleted although their objects are missing.
+  kDeletesAboveStart,        // An object is deleted although it has the log start offset.
+  kGenerationReused,         // A late deletion removes the objects of a later enabling.
+  kStartMarkerIgnored,       // An unclean leader keeps a log start whose objects are deleted.
+  kTierNotCopied,            // A segment copy lacks the tier state.
   kCount,
 };
 

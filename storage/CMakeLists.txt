@@ -3,11 +3,14 @@ garam_library(garam_storage_format SOURCES format/ DEPS garam_common)
 
 garam_library(garam_storage
   SOURCES files/ kv/ log/
-  DEPS garam_common garam_metrics garam_storage_format absl::btree absl::flat_hash_map absl::str_format)
+  DEPS garam_common garam_metrics garam_remote garam_storage_format absl::btree absl::flat_hash_map absl::str_format)
 target_link_libraries(garam_storage PRIVATE RocksDB::rocksdb-shared)
 
 # Log compaction: removes records that a later record with the same key supersedes. No threads.
 garam_library(garam_compaction SOURCES compaction/ DEPS garam_common garam_storage absl::str_format)
+
+# The objects of tiered partitions. The commands read them too, so this library does not link RocksDB.
+garam_library(garam_remote SOURCES remote/ DEPS garam_common garam_storage_format)
 
 # Fakes of FileSystem and KvStore, for tests and the simulator.
 garam_library(garam_storage_fakes SOURCES testing/ DEPS garam_storage)

@@ -18,6 +18,7 @@
 #include "broker/config/cleaner_settings.h"
 #include "broker/config/group_settings.h"
 #include "broker/config/security_settings.h"
+#include "broker/config/tiering_settings.h"
 #include "broker/config/transaction_settings.h"
 #include "common/clock.h"
 #include "common/ids.h"
@@ -102,6 +103,7 @@ struct BrokerConfig {
   GroupSettings groups{};
   TransactionSettings transactions{};
   SecuritySettings security{};
+  TieringSettings tiering{};
 
   bool auto_leader_rebalance = true;
   Duration voter_dead_max = Millis(300'000);  // Then another broker votes in group 0.

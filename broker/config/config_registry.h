@@ -19,8 +19,6 @@ struct TopicOption {
   std::string_view broker_key{};  // Sets the default of all topics; empty: none does.
   // Takes the value over; null: the key is accepted, for clients set it, and has no effect.
   void (*set)(TopicConfig& config, std::string_view value) = nullptr;
-  // Not empty: any other value than the default is refused, for this reason.
-  std::string_view fixed_because{};
 
   // Garam's own keys are listed only for a topic that sets them, because tools copy the listed
   // configuration to Kafka clusters.

@@ -10,6 +10,7 @@
 #include "broker/config/config_registry.h"
 #include "broker/config/group_bounds.h"
 #include "broker/config/share_config.h"
+#include "broker/config/tiered_topic_check.h"
 #include "common/status.h"
 
 namespace garam {
@@ -22,13 +23,6 @@ absl::Status TakeBrokerValue(const std::string& key, std::string& value) {
   named.name = key;
   if (absl::Status status = CheckConfigValue(named, value); !status.ok()) {
     return MakeError(Errc::kInvalidRequest, std::string(status.message()));
-  }
-  const TopicOption* topic = FindTopicOptionByBrokerKey(key);
-  if (topic != nullptr && !topic->fixed_because.empty() &&
-      ConfigTrim(value) != topic->option.fallback) {
-    return MakeError(Errc::kInvalidRequest,
-                     absl::StrCat("Invalid value ", value, " for configuration ", key, ": ",
-                                  std::string(topic->fixed_because)));
   }
   value = PlainConfigValue(named, value);
   return absl::OkStatus();
@@ -248,6 +242,7 @@ absl::StatusOr<std::vector<EffectiveConfig>> TakeTopicConfigs(const MetadataImag
     value = PlainConfigValue(topic->option, value);
   }
   ASSIGN_OR_RETURN(ParsedTopicConfig parsed, ParseTopicConfigUnder(image, broker, configs));
+  RETURN_IF_ERROR(CheckTieredTopic(parsed.config, broker.tiering));
   return std::move(parsed.effective);
 }
 

@@ -44,6 +44,12 @@ struct TopicConfig {
   int64_t max_compaction_lag_ms = std::numeric_limits<int64_t>::max();
   int64_t delete_retention_ms = 86400000;
   bool unclean_leader_election = false;
+  bool remote_storage = false;
+  bool remote_copy_disable = false;
+  int64_t local_retention_ms = -2;  // -2: the total retention, as in the next one.
+  int64_t local_retention_bytes = -2;
+  int64_t remote_copy_lag_ms = 0;  // -1: the local retention, as in the next one.
+  int64_t remote_copy_lag_bytes = -1;
   bool accepts_dead_letters = false;       // errors.deadletterqueue.group.enable
   ThrottledReplicas leader_throttled{};    // What these send to others,
   ThrottledReplicas follower_throttled{};  // and what these are sent.

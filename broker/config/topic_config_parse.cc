@@ -30,11 +30,6 @@ absl::Status CheckGiven(const std::string& name, const std::string& value) {
                                   NearestTopicKey(name).name, "?"));
   }
   RETURN_IF_ERROR(CheckConfigValue(topic->option, value));
-  if (!topic->fixed_because.empty() && ConfigTrim(value) != topic->option.fallback) {
-    return MakeError(Errc::kInvalidConfig,
-                     absl::StrCat("Invalid value ", value, " for configuration ", name, ": ",
-                                  std::string(topic->fixed_because)));
-  }
   return CheckForm(name, value);
 }
 

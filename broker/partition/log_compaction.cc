@@ -55,7 +55,8 @@ std::optional<storage::CleaningChoice> LogCompaction::Offer() {
   }
   RaiseBound();
   const storage::Log& log = context_.replica.log();
-  if (!log.status().ok()) return std::nullopt;
+  // A tiered topic can inherit the policy from a change of the brokers' default.
+  if (!log.status().ok() || context_.config->remote_storage) return std::nullopt;
   // What open transactions have written may still be aborted.
   const LogIndex replicated = context_.replica.CompactBefore();
   const LogIndex decided = producers_.transactions().open_from().value_or(replicated);
@@ -98,7 +99,7 @@ void LogCompaction::Run(storage::CompactionInput input, int64_t bytes_per_second
   Submit([self = shared_from_this(), &home = context_.shard.executor(),
           &files = context_.shard.log_env().fs, input = std::move(input),
           transactions = producers_.transactions(),
-          start = context_.replica.log().start_offset()]() mutable {
+          start = context_.replica.log().local_start_offset()]() mutable {
     input.aborted = transactions.AbortedIn(start, input.segments.back().end.offset);
     auto run = std::make_shared<storage::CompactionRun>(files, std::move(input));
     home.Post([self, run = std::move(run)]() mutable {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "broker/partition/partition_reader.h"
+#include "broker/partition/tiering/tiering.h"
 #include "broker/replica/shard.h"
 #include "common/records/record_batch.h"
 #include "common/status.h"
@@ -46,6 +47,9 @@ void OffsetSearch::FindSpecial(SpecialOffset which, Isolation isolation,
     return std::move(done)(std::move(status));
   }
   const storage::Log& log = context_.replica.log();
+  const storage::TierStatePtr& tier = log.tier();
+  const bool has_uploads =
+      tier != nullptr && tier->mode == storage::TierState::Mode::kOn && tier->end_position > 0;
   FoundOffset found;
   switch (which) {
     case SpecialOffset::kLatest:
@@ -56,20 +60,47 @@ void OffsetSearch::FindSpecial(SpecialOffset which, Isolation isolation,
                                : context_.replica.core().term();
       break;
     case SpecialOffset::kEarliest:
+      found = WithEpoch(log.start_offset());
+      break;
     case SpecialOffset::kEarliestLocal:
-      found.offset = log.start_offset();
-      found.leader_epoch = log.terms().TermOfOffset(found.offset);
+      found = WithEpoch(log.local_start_offset());
       break;
     case SpecialOffset::kLatestTiered:
+      if (has_uploads && tier->start < tier->end) found = WithEpoch(tier->end - 1);
+      break;
     case SpecialOffset::kEarliestPendingUpload:
+      if (has_uploads) found = WithEpoch(tier->end);
       break;
     case SpecialOffset::kMaxTimestamp:
-      return FindMaxTimestamp(EndFor(isolation), std::move(done));
+      return FindMaxTimestamp(isolation, std::move(done));
   }
   std::move(done)(found);
 }
 
-void OffsetSearch::FindMaxTimestamp(Offset end, Done done) {
+FoundOffset OffsetSearch::WithEpoch(Offset offset) const {
+  return {.offset = offset, .leader_epoch = context_.Epochs().TermOfOffset(offset)};
+}
+
+void OffsetSearch::FindMaxTimestamp(Isolation isolation, Done done) {
+  FindLocalMaxTimestamp(EndFor(isolation), [this, isolation, done = std::move(done)](
+                                               const absl::StatusOr<FoundOffset>& local) mutable {
+    if (!local.ok() || !context_.IsRemote(Offset(0))) return std::move(done)(local);
+    const storage::TierStatePtr& tier = context_.replica.log().tier();
+    if (context_.tiering == nullptr || tier == nullptr) return std::move(done)(LeaderIsNew());
+    if (local->timestamp_ms > tier->remote_time_ms) return std::move(done)(local);
+    context_.tiering->search().FindMaxTimestamp(
+        [this, isolation, local,
+         done = std::move(done)](const absl::StatusOr<RemoteSearch::Result>& remote) mutable {
+          if (!remote.ok()) return std::move(done)(remote.status());
+          if (remote->timestamp_ms < std::max<int64_t>(0, local->timestamp_ms)) {
+            return std::move(done)(local);
+          }
+          SearchFrom(Offset(0), remote->timestamp_ms, isolation, std::move(done));
+        });
+  });
+}
+
+void OffsetSearch::FindLocalMaxTimestamp(Offset end, Done done) {
   if (context_.DiskHangs()) return std::move(done)(context_.HungDiskError());
   // A search reads the local log, which may not have written all committed records yet.
   if (context_.replica.log().written_offset() < end) return std::move(done)(StillWriting());
@@ -98,42 +129,73 @@ void OffsetSearch::FindRecord(Offset from, Done done) {
   if (absl::Status status = context_.CheckReadable(std::nullopt); !status.ok()) {
     return std::move(done)(std::move(status));
   }
-  SearchFrom(std::max(from, context_.replica.log().start_offset()), kAnyDataRecord,
-             Isolation::kReadUncommitted, std::move(done));
+  if (!context_.IsRemote(from)) {
+    return SearchFrom(from, kAnyDataRecord, Isolation::kReadUncommitted, std::move(done));
+  }
+  if (context_.tiering == nullptr) return std::move(done)(LeaderIsNew());
+  from = std::max(from, context_.replica.log().start_offset());
+  context_.tiering->search().EstimateTimestamp(
+      from,
+      [from, done = std::move(done)](const absl::StatusOr<RemoteSearch::Result>& found) mutable {
+        if (!found.ok()) return std::move(done)(found.status());
+        std::move(done)(FoundOffset{from, found->timestamp_ms});
+      });
+}
+
+void OffsetSearch::SearchFrom(Offset from, int64_t timestamp_ms, Isolation isolation, Done done) {
+  if (!context_.open) return std::move(done)(NotLeader());
+  from = std::max(from, context_.replica.log().start_offset());
+  if (context_.IsRemote(from)) return SearchRemote(from, timestamp_ms, isolation, std::move(done));
+  if (context_.DiskHangs()) return std::move(done)(context_.HungDiskError());
+  const Offset end = EndFor(isolation);
+  context_.replica.log().FindBatchByTimestamp(
+      timestamp_ms, from, end,
+      [this, from, timestamp_ms, isolation, behind = context_.replica.log().written_offset() < end,
+       done = std::move(done)](absl::StatusOr<std::optional<Bytes>> found) mutable {
+        // Local segments were deleted during the search.
+        if (context_.IsRemote(from))
+          return SearchFrom(from, timestamp_ms, isolation, std::move(done));
+        if (!found.ok()) return std::move(done)(ToClientError(found.status()));
+        if (!found->has_value() && behind) return std::move(done)(StillWriting());
+        if (!found->has_value()) return std::move(done)(FoundOffset());
+        SearchBatch(**found, from, timestamp_ms, isolation, std::move(done));
+      });
+}
+
+void OffsetSearch::SearchRemote(Offset from, int64_t timestamp_ms, Isolation isolation, Done done) {
+  if (context_.tiering == nullptr) return std::move(done)(LeaderIsNew());
+  context_.tiering->search().FindBatch(
+      timestamp_ms, from,
+      [this, from, timestamp_ms, isolation,
+       done = std::move(done)](const absl::StatusOr<RemoteSearch::Result>& found) mutable {
+        if (!found.ok()) return std::move(done)(found.status());
+        if (!found->batch) {
+          return SearchFrom(found->searched_until, timestamp_ms, isolation, std::move(done));
+        }
+        SearchBatch(*found->batch, from, timestamp_ms, isolation, std::move(done));
+      });
 }
 
 // A batch's maximum timestamp may belong to a record that is below the log start offset or that
 // compaction has removed. The search then continues after that batch.
-void OffsetSearch::SearchFrom(Offset from, int64_t timestamp_ms, Isolation isolation, Done done) {
-  if (!context_.open) return std::move(done)(NotLeader());
-  if (context_.DiskHangs()) return std::move(done)(context_.HungDiskError());
-  const Offset end = EndFor(isolation);
-  const auto scan = [timestamp_ms, from](const Bytes& batch) -> Position {
-    if (timestamp_ms == kAnyDataRecord && RecordBatchView(batch.data()).control()) {
+void OffsetSearch::SearchBatch(const Bytes& batch, Offset from, int64_t timestamp_ms,
+                               Isolation isolation, Done done) {
+  const auto scan = [timestamp_ms, from](const Bytes& scanned) -> Position {
+    if (timestamp_ms == kAnyDataRecord && RecordBatchView(scanned.data()).control()) {
       return std::optional<RecordPosition>();
     }
-    return FirstAtOrAfter(batch, timestamp_ms, from);
+    return FirstAtOrAfter(scanned, timestamp_ms, from);
   };
-  context_.replica.log().FindBatchByTimestamp(
-      timestamp_ms, from, end,
-      [this, timestamp_ms, isolation, scan, behind = context_.replica.log().written_offset() < end,
-       done = std::move(done)](absl::StatusOr<std::optional<Bytes>> found) mutable {
-        if (!found.ok()) return std::move(done)(ToClientError(found.status()));
-        if (!found->has_value() && behind) return std::move(done)(StillWriting());
-        if (!found->has_value()) return std::move(done)(FoundOffset());
-        const Bytes batch = **std::move(found);
-        ScanBatch(
-            batch, scan,
-            [this, timestamp_ms, isolation, batch,
-             done = std::move(done)](Position record) mutable {
-              if (!record.ok()) return std::move(done)(record.status());
-              if (*record) return std::move(done)(Found(batch, **record));
-              context_.shard.executor().Post([this, timestamp_ms, isolation,
-                                              next = RecordBatchView(batch.data()).next_offset(),
-                                              done = std::move(done)]() mutable {
-                SearchFrom(next, timestamp_ms, isolation, std::move(done));
-              });
-            });
+  ScanBatch(
+      batch, scan,
+      [this, timestamp_ms, isolation, batch, done = std::move(done)](Position record) mutable {
+        if (!record.ok()) return std::move(done)(record.status());
+        if (*record) return std::move(done)(Found(batch, **record));
+        context_.shard.executor().Post([this, timestamp_ms, isolation,
+                                        next = RecordBatchView(batch.data()).next_offset(),
+                                        done = std::move(done)]() mutable {
+          SearchFrom(next, timestamp_ms, isolation, std::move(done));
+        });
       });
 }
 

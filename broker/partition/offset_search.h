@@ -31,7 +31,8 @@ class OffsetSearch {
                    std::optional<Term> current_leader_epoch, Done done);
   void FindByTimestamp(int64_t timestamp_ms, Isolation isolation,
                        std::optional<Term> current_leader_epoch, Done done);
-  // Finds the first record at or above `from` that is not a transaction marker.
+  // Finds the first record at or above `from` that is not a transaction marker. For a remote
+  // record, the timestamp is that of the first record in its block.
   void FindRecord(Offset from, Done done);
 
  private:
@@ -39,8 +40,13 @@ class OffsetSearch {
 
   absl::Status CheckEndKnown(Isolation isolation) const;
   Offset EndFor(Isolation isolation) const;
-  void FindMaxTimestamp(Offset end, Done done);
+  FoundOffset WithEpoch(Offset offset) const;
+  void FindMaxTimestamp(Isolation isolation, Done done);
+  void FindLocalMaxTimestamp(Offset end, Done done);
   void SearchFrom(Offset from, int64_t timestamp_ms, Isolation isolation, Done done);
+  void SearchRemote(Offset from, int64_t timestamp_ms, Isolation isolation, Done done);
+  void SearchBatch(const Bytes& batch, Offset from, int64_t timestamp_ms, Isolation isolation,
+                   Done done);
   void ScanBatch(const Bytes& batch, absl::AnyInvocable<Position(const Bytes&)> scan,
                  absl::AnyInvocable<void(Position) &&> done);
 

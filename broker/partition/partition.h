@@ -9,6 +9,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <limits>
 #include <map>
 #include <memory>
 #include <optional>
@@ -73,6 +74,9 @@ struct ReadSpec {
 struct ReadForecast {
   size_t bytes = 0;     // Estimated from the index for batches that are not in memory.
   bool urgent = false;  // Answer now: waiting for more records would change nothing.
+  // The records are in the object store, and not in memory yet. Watchers get kRecount once they
+  // are.
+  bool is_downloading = false;
 };
 
 struct ReadResult {
@@ -95,7 +99,7 @@ enum class SpecialOffset {
   kEarliest,
   kMaxTimestamp,
   kEarliestLocal,
-  kLatestTiered,  // There is no tiered storage: neither is ever found.
+  kLatestTiered,
   kEarliestPendingUpload,
 };
 
@@ -202,6 +206,8 @@ class Partition {
 
   // Calls `wake` each time that the high watermark moves, the leadership changes or the partition
   // is deleted, until Unwatch. `bytes` is how much became visible, 0 if it is not about records.
+  // With kRecount, only Forecast can tell whether the watcher's records have become readable.
+  static constexpr size_t kRecount = std::numeric_limits<size_t>::max();
   using WatchId = uint64_t;
   virtual WatchId Watch(std::function<void(size_t bytes)> wake) = 0;
   virtual void Unwatch(WatchId id) = 0;

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "broker/partition/tiering/tier_decisions.h"
 #include "common/status.h"
 #include "coordinator/metadata/controller/replica_view.h"
 
@@ -43,6 +44,12 @@ absl::Status PartitionContext::CheckLeader(std::optional<Term> current_leader_ep
 
 absl::Status PartitionContext::CheckReadable(std::optional<Term> current_leader_epoch) const {
   return read_only() ? CheckEpoch(std::nullopt) : CheckLeader(current_leader_epoch);
+}
+
+TermRows PartitionContext::Epochs() const {
+  const storage::Log& log = replica.log();
+  if (log.tier() == nullptr || !log.tier()->has_remote_only()) return log.terms();
+  return AllEpochs(*log.tier(), log.terms());
 }
 
 absl::Status PartitionContext::HungDiskError() const {

@@ -3,7 +3,8 @@
 // and LogCompaction.
 //
 // Threads:   the partition's shard.
-// Ownership: DataPartition owns it and the parts. Only DataPartition changes `config` and `open`.
+// Ownership: DataPartition owns it and the parts. Only DataPartition changes `config`, `open`
+//            and `tiering`.
 #pragma once
 
 #include <cstdint>
@@ -24,6 +25,7 @@
 namespace garam {
 
 class Shard;
+class Tiering;
 
 struct PartitionIdentity {
   TopicId topic_id;
@@ -59,14 +61,23 @@ struct PartitionContext {
   // Whether this replica serves its committed records although the partition has no leader.
   bool read_only() const { return !missing.empty(); }
 
+  // Whether the first record at or above `offset` is only in the object store.
+  bool IsRemote(Offset offset) const {
+    const Offset local_start = replica.log().local_start_offset();
+    return offset < local_start && replica.log().start_offset() < local_start;
+  }
+  // The leader epochs of all records, including the remote ones.
+  TermRows Epochs() const;
+
   Shard& shard;
   const PartitionIdentity identity;
   std::shared_ptr<const TopicConfig> config;
   Replica replica;
   LogOffsets offsets;
   DiskWaiters disk_waiters;
-  bool open = false;         // The replica has its log, and the partition is not being stopped.
-  std::set<NodeId> missing;  // The brokers whose absence makes this replica read-only.
+  Tiering* tiering = nullptr;  // Null unless the partition is open, and is or was tiered.
+  bool open = false;           // The replica has its log, and the partition is not being stopped.
+  std::set<NodeId> missing;    // The brokers whose absence makes this replica read-only.
 };
 
 absl::Status NotLeader();

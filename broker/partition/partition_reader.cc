@@ -4,6 +4,7 @@
 #include <limits>
 #include <utility>
 
+#include "broker/partition/tiering/tiering.h"
 #include "broker/replica/shard.h"
 #include "common/check.h"
 #include "common/records/record_batch.h"
@@ -175,6 +176,8 @@ void PartitionReader::Read(const ReadSpec& spec,
               "{}: read of [{}, {}), log start offset {}, high watermark {}",
               context_.identity.name(), spec.from.value(), end.value(), log.start_offset().value(),
               high_watermark.value());
+  if (context_.IsRemote(spec.from))
+    return std::move(done)(ReadRemote(spec, end, std::move(result)));
   if (tail_.Covers(spec.from)) {
     ReadRecent(spec, end, result);
     AddAbortedTransactions(spec, producers_.transactions().forgotten_below(), result);
@@ -189,6 +192,14 @@ void PartitionReader::Read(const ReadSpec& spec,
     return;
   }
   ReadFromLog(spec, end, std::move(result), std::move(done));
+}
+
+absl::StatusOr<ReadResult> PartitionReader::ReadRemote(const ReadSpec& spec, Offset end,
+                                                       ReadResult result) {
+  if (context_.tiering == nullptr) return result;
+  RETURN_IF_ERROR(context_.tiering->fetches().Read(spec, end, result));
+  context_.identity.traffic->bytes_out.Add(result.bytes);
+  return result;
 }
 
 // A socket must copy batches that are in memory, so a large read is cheaper from the page cache.
@@ -227,8 +238,10 @@ void PartitionReader::ReadFromLog(const ReadSpec& spec, Offset end, ReadResult r
     traffic->bytes_out.Add(read->bytes);
     std::move(done)(std::move(read));
   };
-  auto on_read = [result = std::move(result),
+  auto on_read = [this, from = spec.from, result = std::move(result),
                   finish = context_.disk_waiters.Track(std::move(finish))](auto records) mutable {
+    // The local segment was deleted during the read. The client's next fetch reads its object.
+    if (!records.ok() && context_.IsRemote(from)) return finish(std::move(result));
     if (!records.ok()) return finish(records.status());
     SetRecords(result, *std::move(records));
     finish(std::move(result));
@@ -257,7 +270,9 @@ absl::StatusOr<ReadForecast> PartitionReader::Forecast(const ReadSpec& spec) con
   ReadForecast forecast;
   forecast.urgent = diverging.has_value() || PreferredReadReplica(spec) != kNoNode;
   if (forecast.urgent || spec.from >= end) return forecast;
-  if (tail_.Covers(spec.from)) {
+  if (context_.IsRemote(spec.from)) {
+    if (context_.tiering != nullptr) return context_.tiering->fetches().Forecast(spec, end);
+  } else if (tail_.Covers(spec.from)) {
     forecast.bytes = tail_.BytesToRead(spec.from, end, spec.bytes_max, spec.first_batch_whole);
   } else {
     forecast.bytes = static_cast<size_t>(context_.replica.log().EstimateBytes(spec.from, end));
@@ -310,11 +325,12 @@ absl::StatusOr<EpochEnd> PartitionReader::EndOfEpoch(
   if (epoch == term) return EpochEnd{epoch, context_.offsets.next()};
   if (epoch > term || epoch < Term(0)) return EpochEnd{};
   const storage::Log& log = context_.replica.log();
-  if (const auto end = log.terms().EndOf(epoch, log.start_offset())) {
+  const TermRows epochs = context_.Epochs();
+  if (const auto end = epochs.EndOf(epoch, log.start_offset())) {
     return EpochEnd{end->term, end->end_offset};
   }
   // The leader's own term is not in the log yet.
-  const std::optional<TermRow> last = log.terms().RowAtOrBelow(epoch);
+  const std::optional<TermRow> last = epochs.RowAtOrBelow(epoch);
   return EpochEnd{last ? last->term : epoch, log.next_offset()};
 }
 

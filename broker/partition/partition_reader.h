@@ -51,6 +51,7 @@ class PartitionReader {
   void Clear() { tail_.Clear(); }
 
  private:
+  absl::StatusOr<ReadResult> ReadRemote(const ReadSpec& spec, Offset end, ReadResult result);
   void ReadRecent(const ReadSpec& spec, Offset end, ReadResult& result);
   void ReadFromLog(const ReadSpec& spec, Offset end, ReadResult result,
                    absl::AnyInvocable<void(absl::StatusOr<ReadResult>) &&> done);

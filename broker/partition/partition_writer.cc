@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "broker/partition/retention.h"
 #include "broker/replica/shard.h"
 #include "common/check.h"
 #include "common/logging.h"
@@ -13,7 +12,6 @@
 #include "common/records/transaction_marker.h"
 #include "common/status.h"
 #include "common/types/expire_producers.h"
-#include "common/types/log_start.h"
 
 namespace garam {
 namespace {
@@ -21,11 +19,6 @@ namespace {
 // Batches up to this size are copied out of their receive buffer, so that neither the uncommitted
 // tail nor the cache pins a large buffer for a few bytes.
 constexpr size_t kCopyBytesMax = 16 * 1024;
-
-// The log start offset is replicated as an entry, so every replica deletes the same records.
-LogEntry StartEntry(Term term, Offset start) {
-  return {LogIndex(0), term, EntryKind::kSetLogStart, Bytes::Take(EncodeLogStart(start))};
-}
 
 }  // namespace
 
@@ -403,7 +396,7 @@ void PartitionWriter::Fail(const absl::Status& reason) {
 void PartitionWriter::ClearLeaderState() {
   joining_.Clear();
   planned_through_ = LogIndex(0);
-  retention_start_ = Offset(0);
+  proposed_start_.reset();
 }
 
 void PartitionWriter::ExpireProducers(LogIndex before) {
@@ -417,62 +410,6 @@ void PartitionWriter::ExpireProducers(LogIndex before) {
     LogDebug("{}: cannot propose the expiration of producers: {}", context_.identity.name(),
              proposed.status().ToString());
   }
-}
-
-void PartitionWriter::DeleteRecords(Offset before, MonoTime deadline,
-                                    absl::AnyInvocable<void(absl::StatusOr<Offset>) &&> done) {
-  if (absl::Status status = context_.CheckLeader(std::nullopt); !status.ok()) {
-    return std::move(done)(std::move(status));
-  }
-  const Offset high_watermark = context_.offsets.high_watermark();
-  if (before == Partition::kHighWatermark) before = high_watermark;
-  if (before < Offset(0) || before > high_watermark) {
-    return std::move(done)(
-        MakeError(Errc::kOffsetOutOfRange, "the offset must be between 0 and the high watermark"));
-  }
-  const Offset start = context_.replica.log().start_offset();
-  if (before <= start) return std::move(done)(start);
-  const Term term = context_.replica.core().term();
-  const absl::StatusOr<LogIndex> index = context_.replica.Propose(term, {StartEntry(term, before)});
-  if (!index.ok()) return std::move(done)(index.status());
-  ProduceResult result;
-  result.log_start_offset = before;
-  AddWaiter(Acks::kAll, {*index, deadline, result,
-                         [done = std::move(done)](absl::StatusOr<ProduceResult> appended) mutable {
-                           if (!appended.ok()) return std::move(done)(appended.status());
-                           std::move(done)(appended->log_start_offset);
-                         }});
-}
-
-void PartitionWriter::ApplyRetention() {
-  if (!leadership_.leading() || !leadership_.confirmed()) return;
-  const storage::Log& log = context_.replica.log();
-  const Offset end =
-      Mutated(Mutation::kRetentionAboveCommit)
-          ? log.next_offset()
-          : producers_.EndFor(Isolation::kReadCommitted, context_.offsets.high_watermark());
-  const std::optional<RetentionStep> step =
-      DecideRetention(log.Segments(), log.start_offset(), end,
-                      RetentionLimits::Of(*context_.config), context_.shard.clock().WallMs());
-  if (!step || step->start <= retention_start_) return;
-  GARAM_CHECK(step->start <= end, "{}: retention up to offset {}, last stable offset {}",
-              context_.identity.name(), step->start.value(), end.value());
-  // Batches that are proposed but not yet appended would land in the segment that is to be rolled
-  // and deleted.
-  if (step->roll && context_.offsets.next() != log.next_offset()) return;
-  const Term term = context_.replica.core().term();
-  std::vector<LogEntry> entries;
-  if (step->roll) entries.push_back({LogIndex(0), term, EntryKind::kRoll, Bytes()});
-  entries.push_back(StartEntry(term, step->start));
-  const absl::StatusOr<LogIndex> first = context_.replica.Propose(term, std::move(entries));
-  if (!first.ok()) {  // The next retention check retries.
-    return LogDebug("{}: cannot propose a new log start offset: {}", context_.identity.name(),
-                    first.status().ToString());
-  }
-  LogInfo("{}: deleting records below offset {}, which exceed the retention limits",
-          context_.identity.name(), step->start.value());
-  retention_start_ = step->start;
-  if (step->roll) BeginSegment(*first + 1);
 }
 
 }  // namespace garam

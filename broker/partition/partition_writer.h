@@ -42,7 +42,16 @@ class PartitionWriter {
                      absl::AnyInvocable<void(absl::StatusOr<Offset>) &&> done);
   void ConfirmLeader(MonoTime deadline, absl::AnyInvocable<void(absl::Status) &&> done);
   // Advances the log start offset past the records that exceed the retention limits.
-  void ApplyRetention();
+  // `segments` are those that are only in the object store.
+  void ApplyRetention(std::vector<storage::SegmentInfo> segments);
+  // Rolls the active segment if it has records, and no proposal is waiting to be appended.
+  void RollActiveSegment();
+  // The tier state, which may be null, and the log start offset once all proposals are committed.
+  storage::TierStatePtr LatestTier() const;
+  Offset LatestStart() const;
+  bool HasUncommittedStart() const { return UncommittedStart() != nullptr; }
+  // Proposes a tier state that is derived from LatestTier. Errors as Replica::Propose.
+  absl::Status ProposeTier(storage::TierState state);
   // Appends an entry that makes every replica expire the producers whose last batch is below the
   // index `before`.
   void ExpireProducers(LogIndex before);
@@ -100,6 +109,12 @@ class PartitionWriter {
   void CompleteWaiters();
   void Expire();
 
+  // partition_writer_starts.cc. The proposals return the index of their kSetLogStart entry.
+  const storage::LogStartRow* UncommittedStart() const;
+  absl::StatusOr<LogIndex> ProposeStart(Offset start, bool rolls);
+  absl::StatusOr<LogIndex> ProposeStartEntry(Offset start, std::optional<storage::TierState> tier,
+                                             bool rolls);
+
   PartitionContext& context_;
   const Leadership& leadership_;
   ProducerKeeper& producers_;
@@ -111,8 +126,8 @@ class PartitionWriter {
   // The active segment as it will be once the entries up to planned_through_ are appended.
   storage::SegmentInfo planned_;
   LogIndex planned_through_;
-  Offset retention_start_;        // The last log start offset that retention proposed in this term.
-  bool needs_hung_disk_ = false;  // At the last OnProgress.
+  std::optional<storage::LogStartRow> proposed_start_;  // The last one of this term.
+  bool needs_hung_disk_ = false;                        // At the last OnProgress.
 };
 
 }  // namespace garam

@@ -432,7 +432,7 @@ void ProducerKeeper::OnCommitted(LogIndex commit) {
 void ProducerKeeper::Follow(LogIndex commit) {
   state_.Committed(std::min(commit, state_.last_index()));
   transactions_.Committed(commit);
-  transactions_.ForgetBelow(replica_.log().start_offset());
+  transactions_.ForgetBelow(replica_.log().local_start_offset());
 }
 
 absl::StatusOr<std::optional<ProducerState::Original>> ProducerKeeper::Check(
@@ -458,7 +458,7 @@ absl::StatusOr<std::optional<ProducerState::Original>> ProducerKeeper::Check(
 
 Offset ProducerKeeper::EndFor(Isolation isolation, Offset high_watermark) const {
   if (isolation == Isolation::kReadUncommitted) return high_watermark;
-  const Offset start = replica_.log().start_offset();
+  const Offset start = replica_.log().local_start_offset();
   return ready_ ? std::max(start, transactions_.LastStableOffset(high_watermark)) : start;
 }
 

@@ -50,7 +50,7 @@ class Fetch::SubWait : public std::enable_shared_from_this<SubWait> {
     report_.bytes.assign(items_.size(), 0);
     size_t total = 0;
     for (size_t i = 0; i < items_.size(); ++i) total += Count(i);
-    const bool wait = total < enough && !report_.urgent;
+    const bool wait = (total < enough || (total == 0 && report_.is_downloading)) && !report_.urgent;
     for (size_t i = 0; wait && i < items_.size(); ++i) {
       items_[i].watch = items_[i].partition->Watch(
           [self = weak_from_this(), i](size_t bytes) { Woken(self, i, bytes); });
@@ -110,6 +110,7 @@ class Fetch::SubWait : public std::enable_shared_from_this<SubWait> {
       return 0;
     }
     report_.bytes[i] = forecast->bytes;
+    report_.is_downloading |= forecast->is_downloading;
     return std::min(forecast->bytes, item.spec.bytes_max);
   }
 
@@ -118,8 +119,9 @@ class Fetch::SubWait : public std::enable_shared_from_this<SubWait> {
     const std::shared_ptr<SubWait> self = weak.lock();
     if (self == nullptr || self->ended_) return;
     // Of new records those of an open transaction do not count yet, and its marker lets others
-    // count.
-    if (self->items_[i].spec.isolation == Isolation::kReadCommitted) {
+    // count. New records do not help a reader that waits for a download either.
+    if (self->items_[i].spec.isolation == Isolation::kReadCommitted ||
+        bytes == Partition::kRecount || self->report_.is_downloading) {
       self->items_[i].outdated = true;
     } else {
       self->report_.bytes[i] += bytes;
@@ -203,24 +205,28 @@ void Fetch::Begin(const Clock& clock) {
     sub_wait->Add(i, item);
   }
   reports_missing_ = sub_waits_.size();
-  if (clock.Mono() >= plan_.deadline) urgent_ = true;
-  if (sub_waits_.empty() && urgent_) return Finish();
+  is_due_ = clock.Mono() >= plan_.deadline;
+  if (sub_waits_.empty() && (urgent_ || is_due_)) return Finish();
   if (sub_waits_.empty()) {  // Nothing asked: answered at the deadline.
     phase_ = Phase::kWaiting;
-    return StartTimer();
+    return StartTimer(plan_.deadline);
   }
   const std::vector<std::shared_ptr<SubWait>> sub_waits = sub_waits_;
-  const size_t enough = urgent_ ? 0 : std::min(plan_.bytes_min, plan_.bytes_max);
+  const size_t enough = urgent_ || is_due_ ? 0 : std::min(plan_.bytes_min, plan_.bytes_max);
   for (const std::shared_ptr<SubWait>& sub_wait : sub_waits)
     sub_wait->Run([sub_wait, enough] { sub_wait->Begin(enough); });
 }
 
-void Fetch::StartTimer() {
-  timer_ = executors_(home_).PostAt(plan_.deadline, [self = shared_from_this()] {
+void Fetch::StartTimer(MonoTime until) {
+  timer_ = executors_(home_).PostAt(until, [self = shared_from_this(), until] {
     self->timer_ = kNoTimer;
-    self->Collect();
+    self->is_due_ = true;
+    if (!self->AwaitsDownload() || until >= self->plan_.download_deadline) return self->Collect();
+    self->StartTimer(self->plan_.download_deadline);
   });
 }
+
+bool Fetch::AwaitsDownload() const { return is_downloading_ && BytesWanted() == 0; }
 
 void Fetch::OnReport(size_t sub_wait, Report report) {
   if (phase_ == Phase::kReading || phase_ == Phase::kOver) return;
@@ -228,15 +234,16 @@ void Fetch::OnReport(size_t sub_wait, Report report) {
   for (size_t i = 0; i < report.bytes.size(); ++i)
     available_[from->items()[i].index] = report.bytes[i];
   urgent_ |= report.urgent;
+  is_downloading_ |= report.is_downloading;
   if (phase_ == Phase::kCounting && --reports_missing_ > 0) return;
   const bool first = phase_ == Phase::kCounting;
   phase_ = Phase::kWaiting;
-  if (urgent_ ||
-      std::min(BytesWanted(), plan_.bytes_max) >= std::min(plan_.bytes_min, plan_.bytes_max))
-    return Collect();
+  const bool has_enough =
+      std::min(BytesWanted(), plan_.bytes_max) >= std::min(plan_.bytes_min, plan_.bytes_max);
+  if (urgent_ || ((is_due_ || has_enough) && !AwaitsDownload())) return Collect();
   if (!first) return from->Run([from] { from->Rearm(); });
   // The first time they all wait for leave to go on. A local one may report at once.
-  StartTimer();
+  StartTimer(plan_.deadline);
   const std::vector<std::shared_ptr<SubWait>> sub_waits = sub_waits_;
   for (const std::shared_ptr<SubWait>& waiting : sub_waits) {
     if (phase_ == Phase::kWaiting) waiting->Run([waiting] { waiting->Rearm(); });

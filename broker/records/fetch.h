@@ -35,6 +35,8 @@ struct FetchPlan {
   size_t bytes_min = 1;
   size_t bytes_max = 0;
   MonoTime deadline;
+  // A fetch that would have no records waits until then for a download from the object store.
+  MonoTime download_deadline{};
   // Asked once, when reading begins: how many of `wanted` bytes there is memory for. The first
   // batch is read whole regardless. Unset: all.
   std::function<size_t(size_t wanted)> reserve{};
@@ -61,6 +63,7 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
   struct Report {
     std::vector<size_t> bytes;  // As the sub-wait's items.
     bool urgent = false;
+    bool is_downloading = false;  // It has been, for one of the items.
   };
   enum class Phase { kCounting, kWaiting, kReading, kOver };
 
@@ -69,10 +72,11 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
   void Begin(const Clock& clock);
   void OnReport(size_t sub_wait, Report report);
   size_t BytesWanted() const;
+  bool AwaitsDownload() const;
   void Collect();
   void OnRead(size_t item, absl::StatusOr<ReadResult> result);
   void Finish();
-  void StartTimer();
+  void StartTimer(MonoTime until);
   void CancelTimer();
 
   const ExecutorOf executors_;
@@ -85,6 +89,8 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
   size_t reports_missing_ = 0;
   std::vector<size_t> available_;  // By item: bytes, as last reported.
   bool urgent_ = false;
+  bool is_due_ = false;  // The deadline has passed.
+  bool is_downloading_ = false;
   TimerId timer_ = kNoTimer;
   Results results_;
   size_t reads_missing_ = 0;

@@ -10,6 +10,7 @@ namespace garam::storage {
 namespace {
 
 constexpr uint8_t kManifestFormat = 1;
+constexpr uint8_t kTieredManifestFormat = 2;  // The tier state follows the start offset.
 constexpr size_t kSegmentBytes = kHeaderBytes + kFooterBytes + sizeof(int64_t);
 constexpr size_t kTermBytes = sizeof(int32_t) + 2 * sizeof(int64_t);
 
@@ -85,7 +86,7 @@ bool HangsTogether(const Manifest& manifest) {
 std::string EncodeManifest(const Manifest& manifest) {
   std::string bytes;
   ByteWriter writer(bytes);
-  writer.Put(kManifestFormat);
+  writer.Put(manifest.tier ? kTieredManifestFormat : kManifestFormat);
   writer.Put(static_cast<uint32_t>(manifest.segments.size()));
   for (const ManifestSegment& segment : manifest.segments) {
     bytes += EncodeHeader(segment.header).view();
@@ -94,6 +95,11 @@ std::string EncodeManifest(const Manifest& manifest) {
   }
   bytes += EncodeHeader(manifest.next).view();
   writer.Put(manifest.start_offset.value());
+  if (manifest.tier) {
+    const std::string tier = EncodeTierState(*manifest.tier);
+    writer.Put(static_cast<uint32_t>(tier.size()));
+    bytes += tier;
+  }
   writer.Put(static_cast<uint32_t>(manifest.terms.rows().size()));
   for (const TermRow& row : manifest.terms.rows()) {
     writer.Put(row.term.value());
@@ -111,7 +117,7 @@ std::string EncodeManifest(const Manifest& manifest) {
 
 absl::StatusOr<Manifest> DecodeManifest(std::string_view bytes) {
   if (bytes.size() <= sizeof(uint32_t)) return Damaged("its length is wrong");
-  if (static_cast<uint8_t>(bytes[0]) > kManifestFormat) {
+  if (static_cast<uint8_t>(bytes[0]) > kTieredManifestFormat) {
     return MakeError(Errc::kUnsupportedVersion,
                      "a segment manifest has a newer format; upgrade this broker");
   }
@@ -128,6 +134,11 @@ absl::StatusOr<Manifest> DecodeManifest(std::string_view bytes) {
   }
   ASSIGN_OR_RETURN(manifest.next, TakeHeader(reader));
   manifest.start_offset = Offset(reader.Get<int64_t>());
+  if (static_cast<uint8_t>(bytes[0]) == kTieredManifestFormat) {
+    const TierStatePtr tier = DecodeTierState(reader.GetBytes(reader.Get<uint32_t>()));
+    if (tier == nullptr) return Damaged("its tier state is invalid");
+    manifest.tier = *tier;
+  }
   ASSIGN_OR_RETURN(manifest.terms, TakeTerms(reader));
   if (reader.Get<uint8_t>() != 0) {
     const LogIndex index(reader.Get<int64_t>());

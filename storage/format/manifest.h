@@ -17,6 +17,7 @@
 #include "common/types/configuration_rows.h"
 #include "common/types/term_rows.h"
 #include "storage/format/frame.h"
+#include "storage/format/tier_state.h"
 
 namespace garam::storage {
 
@@ -30,9 +31,10 @@ struct ManifestSegment {
 
 struct Manifest {
   std::vector<ManifestSegment>
-      segments;        // In order, without a gap. None: a snapshot stands for it.
-  SegmentHeader next;  // Of the segment that goes on behind them.
-  Offset start_offset;
+      segments;         // In order, without a gap. None: a snapshot stands for it.
+  SegmentHeader next;   // Of the segment that goes on behind them.
+  Offset start_offset;  // The local one.
+  std::optional<TierState> tier;
   TermRows terms;  // Of [first index - 1, next.base_index - 1].
   // The newest committed one that its maker knew. Without it the founders are all members still.
   std::optional<ConfigurationRow> configuration;

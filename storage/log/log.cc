@@ -8,7 +8,6 @@
 #include "common/mutation.h"
 #include "common/records/record_batch.h"
 #include "common/status.h"
-#include "common/types/log_start.h"
 #include "storage/log/append_journal.h"
 #include "storage/log/frame_scanner.h"
 
@@ -122,6 +121,7 @@ void Log::Adopt(RecoveredLog found) {
   pending_starts_ = std::move(found.pending_starts);
   segments_ = std::move(found.segments);
   clean_ = found.clean;
+  tier_ = std::move(found.tier);
   compacted_before_ = LogIndex(0);
   for (const SegmentPtr& segment : segments_) {
     if (segment->compacted) compacted_before_ = segment->end.index;
@@ -141,6 +141,17 @@ void Log::Adopt(RecoveredLog found) {
   }
   committed_ = whole_from() - 1;  // Or it would not be gone.
   start_offset_ = std::max(found.start.value_or(Offset(0)), segments_.front()->header.base_offset);
+}
+
+// After RocksDB was lost, no state is known to be committed at first. The oldest one then gives a
+// lower bound, because a start offset that is too high would make consumers skip records.
+Offset Log::start_offset() const {
+  const TierState* tier = tier_.get();
+  for (auto row = pending_starts_.begin(); tier == nullptr && row != pending_starts_.end(); ++row) {
+    tier = row->tier.get();
+  }
+  if (tier == nullptr || tier->mode != TierState::Mode::kOn) return start_offset_;
+  return std::min(tier->start, start_offset_);
 }
 
 int64_t Log::size_bytes() const {
@@ -192,7 +203,8 @@ absl::Status Log::CheckEntry(const LogEntry& entry) const {
       wrong = "its leader epoch differs from its term";
     }
   }
-  if (entry.kind == EntryKind::kSetLogStart && !DecodeLogStart(entry.bytes.view())) {
+  if (entry.kind == EntryKind::kSetLogStart &&
+      !LogStartRow::Decode(entry.index, entry.bytes.view())) {
     wrong = "it contains no valid log start offset";
   }
   if (wrong == nullptr) return absl::OkStatus();
@@ -219,7 +231,7 @@ absl::Status Log::Append(const LogEntry& entry, bool is_verified) {
   if (entry.kind == EntryKind::kConfiguration) {
     configurations_.push_back({entry.index, std::string(entry.bytes.view())});
   } else if (entry.kind == EntryKind::kSetLogStart) {
-    pending_starts_.push_back({entry.index, *DecodeLogStart(entry.bytes.view())});
+    pending_starts_.push_back(*LogStartRow::Decode(entry.index, entry.bytes.view()));
   }
   queue_.Append(segment.file, ends_.appended().at.position, bytes);
   segment.index->Note(ends_.appended().at, context_.options.index_interval_bytes);
@@ -397,19 +409,37 @@ void Log::QueueSeal(Segment& segment) {
   TrimIndexes();
 }
 
-// Applies the committed kSetLogStart entries, and returns whether the log start offset has moved.
+// Applies the committed kSetLogStart entries, and returns whether it has queued a write.
 // Waiting for the commit makes every replica delete the same records.
 bool Log::ApplyStarts() {
   Offset start = start_offset_;
+  TierStatePtr tier;
   const LogIndex through = Mutated(Mutation::kStartBeforeCommit) ? last_index() : committed_;
   while (!pending_starts_.empty() && pending_starts_.front().index <= through) {
-    start = std::max(start, pending_starts_.front().start);
+    const LogStartRow& row = pending_starts_.front();
+    start = std::max(start, row.start);
+    // A restart or a copy can bring entries that precede the stored state.
+    if (row.tier && !(tier_ && row.tier->IsOlderThan(*tier_))) tier = row.tier;
     pending_starts_.erase(pending_starts_.begin());
   }
   start = std::min(start, ends_.appended().at.offset);
+  if (tier != nullptr) {
+    AdoptTier(std::move(tier), std::max(start, start_offset_));
+    return true;
+  }
   if (start <= start_offset_) return false;
   AdvanceStart(start);
   return true;
+}
+
+// The rows are written after a sync of the log, so that a power loss cannot leave a state that
+// counts lost records as uploaded.
+void Log::AdoptTier(TierStatePtr tier, Offset start) {
+  tier_ = std::move(tier);
+  start_offset_ = start;
+  KvBatch& rows = queue_.RowsAfterSync();
+  rows_.StageTier(*tier_, rows);
+  rows_.StageStart(start_offset_, rows);
 }
 
 void Log::DropBefore(LogIndex index) {
@@ -447,6 +477,8 @@ bool Log::DropSegments() {
     const bool below_start = start_offset_ > Offset(0) && end.offset <= start_offset_;
     if (!below_start && end.index > drop_before_) break;
     if (end.index > std::min(keep_from_.value_or(end.index), committed_ + 1)) break;
+    // The entry of the tier state restores it after a loss of RocksDB.
+    if (tier_ && tier_->mode != TierState::Mode::kOff && end.index > tier_->index) break;
     awaits_mark = end.index > mark_.index();
     if (!awaits_mark) ++count;
   }

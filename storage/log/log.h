@@ -112,8 +112,16 @@ class Log {
   LogIndex written_index() const { return ends_.written().at.index - 1; }
   Offset written_offset() const { return ends_.written().at.offset; }
   LogIndex durable_index() const { return ends_.durable().at.index - 1; }
-  // The first offset that is served.
-  Offset start_offset() const { return start_offset_; }
+  // The log start offset. In a tiered partition it may be below the local one.
+  Offset start_offset() const;
+  // The first offset that the reads of this class serve.
+  Offset local_start_offset() const { return start_offset_; }
+  // The state of the last committed kSetLogStart entry that has one, or null.
+  const TierStatePtr& tier() const { return tier_; }
+  // The last kSetLogStart entry that is appended, and not known to be committed; or null.
+  const LogStartRow* pending_start() const {
+    return pending_starts_.empty() ? nullptr : &pending_starts_.back();
+  }
   // Of the appended log, down to the term just before first_index().
   const TermRows& terms() const { return *terms_; }
   // The kConfiguration entries of the appended log, without those that were replaced before the end
@@ -180,8 +188,8 @@ class Log {
   // Whole batches as served, from the one that holds `from`, up to `end` (exclusive, at most the
   // written end) and `bytes_max`; the first one also above bytes_max. Private frames are skipped.
   // Empty if from == end. May stop early at the end of a segment. kOffsetOutOfRange outside
-  // [start_offset(), written_offset()]; IsDamaged if the batch at `from` is not what was written.
-  // Calls `done` inside if the bytes are few and in memory, else later.
+  // [local_start_offset(), written_offset()]; IsDamaged if the batch at `from` is not what was
+  // written. Calls `done` inside if the bytes are few and in memory, else later.
   void Read(Offset from, Offset end, size_t bytes_max, ReadDone done);
   // Whether the next two may be called, and are cheaper than Read for batches that go to a socket.
   bool OffersRange(Offset from, Offset end, size_t bytes_max) const;
@@ -196,6 +204,8 @@ class Log {
   // Reads durable entries from `from` on, at least one and then up to `bytes_max`, on the pool, to
   // find damage. Errors as Read's.
   void Check(LogIndex from, size_t bytes_max, CheckDone done);
+  // Notifies the observer if `status`, the error of a read of SealedSegments(), is damage.
+  absl::Status ReadFailed(const absl::Status& status);
   // The first batch with records in [from, end) whose largest timestamp is at or above
   // `timestamp_ms`.
   void FindBatchByTimestamp(int64_t timestamp_ms, Offset from, Offset end, BatchDone done);
@@ -235,6 +245,7 @@ class Log {
   void QueueSeal(Segment& segment);
   bool ApplyStarts();
   void AdvanceStart(Offset start);
+  void AdoptTier(TierStatePtr tier, Offset start);
   bool DropSegments();
 
   // log_compaction.cc.
@@ -261,8 +272,6 @@ class Log {
   void RunLarge(std::shared_ptr<ReadPlan> plan, ResultDone done);
   void RunOnPool(std::shared_ptr<ReadPlan> plan, ResultDone done);
   void Finish(absl::StatusOr<ReadResult> result, ResultDone done);
-  // Tells the observer of damage.
-  absl::Status ReadFailed(const absl::Status& status);
   void KeepCursor(const LogPoint& point);
   void KeepIndexes(const ReadResult& result);
   void TrimIndexes();
@@ -280,7 +289,8 @@ class Log {
   LogStartRows pending_starts_;
   LogIndex drop_before_;               // See DropBefore.
   std::optional<LogIndex> keep_from_;  // See KeepFrom.
-  Offset start_offset_;
+  Offset start_offset_;                // The local one.
+  TierStatePtr tier_;
   LogIndex compacted_before_;  // See whole_from.
   CleanPoint clean_;
   LogIndex committed_;

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "common/mutation.h"
 #include "common/status.h"
 #include "storage/log/log.h"
 
@@ -18,6 +19,14 @@ Manifest Log::MakeManifest() const {
                      segment->last_term};
   }
   manifest.start_offset = std::min(start_offset_, manifest.next.base_offset);
+  if (tier_ != nullptr && !Mutated(Mutation::kTierNotCopied)) {
+    // DeleteRecords may have passed the sealed segments. The follower gets that entry later.
+    manifest.tier = *tier_;
+    for (Offset* offset :
+         {&manifest.tier->start, &manifest.tier->local_start, &manifest.tier->end}) {
+      *offset = std::min(*offset, manifest.next.base_offset);
+    }
+  }
   manifest.terms = *terms_;
   manifest.terms.TruncateFrom(manifest.next.base_index);
   manifest.configuration = ConfigurationAt(manifest.last_index());

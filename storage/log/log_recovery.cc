@@ -9,7 +9,6 @@
 #include "common/mutation.h"
 #include "common/records/record_batch.h"
 #include "common/status.h"
-#include "common/types/log_start.h"
 #include "storage/files/file_reaper.h"
 #include "storage/log/hard_state_store.h"
 #include "storage/log/segment_check.h"
@@ -183,8 +182,8 @@ void LogRecovery::NoteEntry(const Frame& frame, const SegmentPoint& at) {
   if (frame.kind == static_cast<uint8_t>(EntryKind::kConfiguration)) {
     found_.configurations.push_back({at.index, std::string(frame.payload())});
   } else if (frame.kind == static_cast<uint8_t>(EntryKind::kSetLogStart)) {
-    const std::optional<Offset> start = DecodeLogStart(frame.payload());
-    if (start) found_.pending_starts.push_back({at.index, *start});
+    std::optional<LogStartRow> start = LogStartRow::Decode(at.index, frame.payload());
+    if (start) found_.pending_starts.push_back(*std::move(start));
   }
 }
 
@@ -405,6 +404,7 @@ absl::StatusOr<RecoveredLog> LogRecovery::Run() {
   }
   ASSIGN_OR_RETURN(found_.terms, rows_.LoadTerms());
   ASSIGN_OR_RETURN(found_.start, rows_.LoadStart());
+  ASSIGN_OR_RETURN(found_.tier, rows_.LoadTier());
   ASSIGN_OR_RETURN(found_.clean, rows_.LoadClean());
   // Rows above the mark, or without one, speak of what may not be there.
   found_.terms.TruncateFrom(mark_ ? mark_->point.at.index : LogIndex(0));

@@ -34,6 +34,7 @@ struct RecoveredLog {
   TermRows terms;
   ConfigurationRows configurations;
   std::optional<Offset> start;      // The persisted log start.
+  TierStatePtr tier;                // The persisted one, or null.
   LogStartRows pending_starts;      // Of entries that may not be committed.
   CleanPoint clean;                 // How far compaction has come.
   std::optional<DurableMark> mark;  // What the key-value store has.

@@ -6,19 +6,23 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "common/byte_codec.h"
 #include "common/endian.h"
 #include "common/status.h"
+#include "common/types/log_start.h"
 #include "storage/format/point_codec.h"
 
 namespace garam::storage {
 namespace {
 
 constexpr char kRowFormat = 1;
-constexpr char kStampedFormat = 2;  // Of index rows: a checksum follows.
+constexpr char kStampedFormat = 2;   // Of index rows: a checksum follows.
+constexpr char kPayloadsFormat = 2;  // Of log starts: each has its entry's payload.
 constexpr char kMark = 'm';
 constexpr char kTerms = 't';
 constexpr char kConfigurations = 'c';
 constexpr char kStart = 'o';
+constexpr char kTier = 'r';
 constexpr char kPendingStarts = 'p';
 constexpr char kClean = 'k';
 constexpr char kJournalToken = 'j';
@@ -27,7 +31,6 @@ constexpr char kSealed = 'i';
 constexpr size_t kMarkBytes = 1 + 8 + kPointBytes + 4 + 8;
 constexpr size_t kTermRowBytes = 4 + 8 + 8;
 constexpr size_t kConfigurationBytes = 8 + 4;  // Before the payload.
-constexpr size_t kStartRowBytes = 8 + 8;
 constexpr size_t kCleanBytes = 1 + 8 + 8;
 constexpr size_t kTokenBytes = 1 + 8;  // Before the segment's name.
 constexpr size_t kRowsInPiece = 1024;
@@ -75,6 +78,14 @@ absl::StatusOr<JournalToken> DecodeJournalToken(RaftGroupId group, const std::st
 }
 
 }  // namespace
+
+std::optional<LogStartRow> LogStartRow::Decode(LogIndex index, std::string_view payload) {
+  const std::optional<Offset> start = DecodeLogStart(payload);
+  if (!start) return std::nullopt;
+  LogStartRow row{index, *start, DecodeTierState(payload)};
+  if (row.tier == nullptr && payload.front() != kLogStartFormat) return std::nullopt;
+  return row;
+}
 
 std::string GroupKey(char prefix, RaftGroupId group) {
   std::string key(9, prefix);
@@ -150,20 +161,32 @@ absl::StatusOr<std::optional<Offset>> LogRows::LoadStart() {
   return std::optional<Offset>(Offset(LoadBigEndian<int64_t>(value->data() + 1)));
 }
 
+absl::StatusOr<TierStatePtr> LogRows::LoadTier() {
+  ASSIGN_OR_RETURN(std::optional<std::string> value,
+                   kv_.Get(KvFamily::kPartition, GroupKey(kTier, group_)));
+  if (!value) return TierStatePtr();
+  TierStatePtr tier = DecodeTierState(*value);
+  if (tier == nullptr) return UnknownFormat("the tier state", group_);
+  return tier;
+}
+
 absl::StatusOr<LogStartRows> LogRows::LoadPendingStarts() {
   ASSIGN_OR_RETURN(std::optional<std::string> value,
                    kv_.Get(KvFamily::kPartition, GroupKey(kPendingStarts, group_)));
   LogStartRows rows;
   if (!value) return rows;
-  if (value->size() % kStartRowBytes != 1 || (*value)[0] != kRowFormat) {
-    return UnknownFormat("the uncommitted start offsets", group_);
-  }
-  for (size_t at = 1; at < value->size(); at += kStartRowBytes) {
-    const LogIndex index(LoadBigEndian<int64_t>(value->data() + at));
-    if (!rows.empty() && index <= rows.back().index) {
-      return OutOfOrder("the uncommitted start offsets", group_);
-    }
-    rows.push_back({index, Offset(LoadBigEndian<int64_t>(value->data() + at + 8))});
+  constexpr char kWhat[] = "the uncommitted start offsets";
+  ByteReader reader(*value);
+  const auto format = reader.Get<char>();
+  if (format != kRowFormat && format != kPayloadsFormat) return UnknownFormat(kWhat, group_);
+  while (reader.left() > 0) {
+    const LogIndex index(reader.Get<int64_t>());
+    std::optional<LogStartRow> row =
+        format == kRowFormat ? LogStartRow{index, Offset(reader.Get<int64_t>())}
+                             : LogStartRow::Decode(index, reader.GetBytes(reader.Get<uint32_t>()));
+    if (!reader.ok() || !row) return UnknownFormat(kWhat, group_);
+    if (!rows.empty() && index <= rows.back().index) return OutOfOrder(kWhat, group_);
+    rows.push_back(*std::move(row));
   }
   return rows;
 }
@@ -287,14 +310,24 @@ void LogRows::StageClean(const CleanPoint& clean, KvBatch& batch) const {
   batch.Put(KvFamily::kPartition, GroupKey(kClean, group_), std::move(value));
 }
 
+void LogRows::StageTier(const TierState& tier, KvBatch& batch) const {
+  batch.Put(KvFamily::kPartition, GroupKey(kTier, group_), EncodeTierState(tier));
+}
+
 void LogRows::StagePendingStarts(const LogStartRows& rows, LogIndex end, KvBatch& batch) const {
-  std::string value(1, kRowFormat);
+  const bool is_tiered = std::ranges::any_of(rows, [](const auto& row) { return !!row.tier; });
+  std::string value(1, is_tiered ? kPayloadsFormat : kRowFormat);
+  ByteWriter writer(value);
   for (const LogStartRow& row : rows) {
     if (row.index >= end) break;
-    const size_t at = value.size();
-    value.resize(at + kStartRowBytes);
-    StoreBigEndian<int64_t>(value.data() + at, row.index.value());
-    StoreBigEndian<int64_t>(value.data() + at + 8, row.start.value());
+    writer.Put(row.index.value());
+    if (!is_tiered) {
+      writer.Put(row.start.value());
+      continue;
+    }
+    const std::string payload = row.tier ? EncodeTierState(*row.tier) : EncodeLogStart(row.start);
+    writer.Put(static_cast<uint32_t>(payload.size()));
+    value += payload;
   }
   PutUnlessBare(kPendingStarts, std::move(value), batch);
 }
@@ -355,7 +388,7 @@ absl::Status LogRows::RemoveAll() {
   RETURN_IF_ERROR(kv_.Write(index, /*sync=*/false));
   KvBatch rows;
   for (char prefix :
-       {kMark, kTerms, kConfigurations, kStart, kPendingStarts, kClean, kJournalToken}) {
+       {kMark, kTerms, kConfigurations, kStart, kTier, kPendingStarts, kClean, kJournalToken}) {
     rows.Delete(KvFamily::kPartition, GroupKey(prefix, group_));
   }
   rows.DeleteRange(KvFamily::kPartition, GroupKey(kUnsealed, group_),

@@ -4,7 +4,8 @@
 //   m<group>                 the durable mark
 //   t<group>                 the term rows up to the mark
 //   c<group>                 the configurations up to the mark
-//   o<group>                 the log start
+//   o<group>                 the local log start
+//   r<group>                 the tier state, as the payload of its entry
 //   p<group>                 log starts up to the mark that were not committed yet
 //   k<group>                 how far compaction has come
 //   j<group>                 the token of the log's records in the append journal
@@ -20,6 +21,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -29,6 +31,7 @@
 #include "common/types/term_rows.h"
 #include "storage/format/frame.h"
 #include "storage/format/segment_index.h"
+#include "storage/format/tier_state.h"
 #include "storage/kv/kv_store.h"
 #include "storage/log/segment.h"
 
@@ -55,8 +58,12 @@ struct DurableMark {
 
 // A kSetLogStart entry that has not taken effect yet.
 struct LogStartRow {
+  // Nothing if `payload` is invalid.
+  static std::optional<LogStartRow> Decode(LogIndex index, std::string_view payload);
+
   LogIndex index;
-  Offset start;
+  Offset start;         // The local log start offset.
+  TierStatePtr tier{};  // Null unless the partition is tiered.
 
   friend bool operator==(const LogStartRow&, const LogStartRow&) = default;
 };
@@ -92,6 +99,7 @@ class LogRows {
   absl::StatusOr<TermRows> LoadTerms();
   absl::StatusOr<ConfigurationRows> LoadConfigurations();
   absl::StatusOr<std::optional<Offset>> LoadStart();
+  absl::StatusOr<TierStatePtr> LoadTier();
   absl::StatusOr<LogStartRows> LoadPendingStarts();
   absl::StatusOr<CleanPoint> LoadClean();
   absl::StatusOr<std::optional<JournalToken>> LoadJournalToken();
@@ -111,6 +119,7 @@ class LogRows {
   // Likewise, of entries at or above `end`.
   void StageConfigurations(const ConfigurationRows& rows, LogIndex end, KvBatch& batch) const;
   void StageStart(Offset start, KvBatch& batch) const;
+  void StageTier(const TierState& tier, KvBatch& batch) const;
   void StageClean(const CleanPoint& clean, KvBatch& batch) const;
   // Likewise, of entries at or above `end`.
   void StagePendingStarts(const LogStartRows& rows, LogIndex end, KvBatch& batch) const;

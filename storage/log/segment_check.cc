@@ -55,6 +55,11 @@ absl::StatusOr<std::optional<SegmentFooter>> ReadFooter(File& file, int64_t size
 }
 
 absl::Status CheckSegment(File& file, const ManifestSegment& segment, const TermRows& terms) {
+  return CheckSegment(file, segment, terms, [](const Frame& /*frame*/) {});
+}
+
+absl::Status CheckSegment(File& file, const ManifestSegment& segment, const TermRows& terms,
+                          absl::FunctionRef<void(const Frame&)> visit) {
   const auto damaged = [&](int64_t position) {
     return MakeError(Errc::kCorruptRecord,
                      absl::StrCat("segment ", segment.header.base_offset.value(),
@@ -71,6 +76,7 @@ absl::Status CheckSegment(File& file, const ManifestSegment& segment, const Term
     Frame frame;
     ASSIGN_OR_RETURN(FrameFound found, scanner.Peek(/*whole=*/true, &frame));
     if (found != FrameFound::kFrame || !Fits(frame, at, terms)) return damaged(at.position);
+    visit(frame);
     at = at.After(frame);
     scanner.Skip(frame);
   }

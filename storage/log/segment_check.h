@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <optional>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "common/types/term_rows.h"
@@ -28,5 +29,8 @@ bool HasPlaceInLog(const Frame& frame);
 // Reads all of a sealed segment: every frame's checksum, offset, term and index, and that they add
 // up to the footer. kCorruptRecord when not.
 absl::Status CheckSegment(File& file, const ManifestSegment& segment, const TermRows& terms);
+// The same. It visits each verified frame between the header and the footer.
+absl::Status CheckSegment(File& file, const ManifestSegment& segment, const TermRows& terms,
+                          absl::FunctionRef<void(const Frame&)> visit);
 
 }  // namespace garam::storage

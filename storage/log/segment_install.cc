@@ -99,6 +99,7 @@ absl::Status SaveRows(KvStore& kv, RaftGroupId group, const Manifest& manifest) 
   const LogIndex end = manifest.next.base_index;
   KvBatch batch;
   rows.StageStart(manifest.start_offset, batch);
+  if (manifest.tier) rows.StageTier(*manifest.tier, batch);
   rows.StageTerms(manifest.terms, end, batch);
   if (manifest.configuration) rows.StageConfigurations({*manifest.configuration}, end, batch);
   rows.StageMark({{end, FirstPoint(manifest.next)}, 0, 0}, batch);

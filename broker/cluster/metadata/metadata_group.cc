@@ -34,6 +34,7 @@ absl::Status MovedAway() {
 bool IsSeen(const ControllerRequest& request) {
   return !std::holds_alternative<RegisterBroker>(request) &&
          !std::holds_alternative<MembersReached>(request) &&
+         !std::holds_alternative<ForgetTieredTopic>(request) &&
          !std::holds_alternative<AllocateProducerIds>(request);
 }
 

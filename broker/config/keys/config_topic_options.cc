@@ -12,7 +12,6 @@ namespace {
 using enum ConfigType;
 
 constexpr char kLongMax[] = "9223372036854775807";
-constexpr std::string_view kTieredBecause = "tiered storage is not available";
 
 template <auto Member>
 void SetInt(TopicConfig& config, std::string_view value) {
@@ -130,15 +129,16 @@ constexpr std::array kTopicOptions = {
                 "",
                 SetThrottled<&TopicConfig::leader_throttled>},
     TopicOption{{"local.retention.bytes", kLong, "-2",
-                 "Tiered storage is not supported; only the default is accepted", -2},
+                 "The size of a tiered partition's local log above which its oldest uploaded "
+                 "segments are deleted "
+                 "locally; -2: retention.bytes",
+                 -2},
                 "log.local.retention.bytes",
-                nullptr,
-                kTieredBecause},
+                SetInt<&TopicConfig::local_retention_bytes>},
     TopicOption{{"local.retention.ms", kLong, "-2",
-                 "Tiered storage is not supported; only the default is accepted", -2},
+                 "How long a tiered topic keeps uploaded records locally; -2: retention.ms", -2},
                 "log.local.retention.ms",
-                nullptr,
-                kTieredBecause},
+                SetInt<&TopicConfig::local_retention_ms>},
     TopicOption{{"max.compaction.lag.ms", kLong, kLongMax,
                  "The maximum time that a record remains ineligible for compaction", 1},
                 "log.cleaner.max.compaction.lag.ms",
@@ -182,31 +182,31 @@ constexpr std::array kTopicOptions = {
     TopicOption{{"preallocate", kBoolean, "false",
                  "No effect: files are always preallocated in growing steps"},
                 "log.preallocate"},
-    TopicOption{{"remote.copy.lag.bytes", kLong, "-1",
-                 "Tiered storage is not supported; only the default is accepted", -1},
-                "log.remote.copy.lag.bytes",
-                nullptr,
-                kTieredBecause},
+    TopicOption{
+        {"remote.copy.lag.bytes", kLong, "-1",
+         "A segment is uploaded once this many bytes follow it, or after remote.copy.lag.ms; -1: "
+         "local.retention.bytes",
+         -1},
+        "log.remote.copy.lag.bytes",
+        SetInt<&TopicConfig::remote_copy_lag_bytes>},
     TopicOption{{"remote.copy.lag.ms", kLong, "0",
-                 "Tiered storage is not supported; only the default is accepted", -1},
+                 "A segment is uploaded once its latest record has this age, or after "
+                 "remote.copy.lag.bytes; -1: local.retention.ms",
+                 -1},
                 "log.remote.copy.lag.ms",
-                nullptr,
-                kTieredBecause},
+                SetInt<&TopicConfig::remote_copy_lag_ms>},
     TopicOption{{"remote.log.copy.disable", kBoolean, "false",
-                 "Tiered storage is not supported; only the default is accepted"},
+                 "Whether a tiered topic stops uploading. Its remote records stay readable"},
                 "",
-                nullptr,
-                kTieredBecause},
-    TopicOption{{"remote.log.delete.on.disable", kBoolean, "false",
-                 "Tiered storage is not supported; only the default is accepted"},
-                "",
-                nullptr,
-                kTieredBecause},
+                SetBool<&TopicConfig::remote_copy_disable>},
+    TopicOption{
+        {"remote.log.delete.on.disable", kBoolean, "false",
+         "Must be true to set remote.storage.enable to false, which deletes the remote records"},
+        ""},
     TopicOption{{"remote.storage.enable", kBoolean, "false",
-                 "Tiered storage is not supported; only the default is accepted"},
+                 "Whether sealed segments are uploaded to the object store"},
                 "",
-                nullptr,
-                kTieredBecause},
+                SetBool<&TopicConfig::remote_storage>},
     TopicOption{
         {"retention.bytes", kLong, "-1",
          "The size of a partition above which its oldest segments are deleted; -1: no limit"},

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "broker/partition/lifecycle/log_settings.h"
+#include "broker/partition/tiering/tiering.h"
 #include "broker/replica/shard.h"
 #include "common/status.h"
 
@@ -56,7 +57,7 @@ void DataPartition::CoordinateTransactions(const TransactionSettings& settings,
 void DataPartition::Attach(std::unique_ptr<raft::Core> core, std::unique_ptr<storage::Log> log,
                            bool noted, const std::optional<CommitPoint>& committed) {
   context_.open = true;
-  context_.offsets.Open(log->start_offset(), log->last_index(), log->next_offset());
+  context_.offsets.Open(log->local_start_offset(), log->last_index(), log->next_offset());
   leadership_.Open();
   // By the core's time: a later one would hold the learner back for ever.
   core->SetPace([this](NodeId learner, size_t bytes, MonoTime now) {
@@ -68,6 +69,7 @@ void DataPartition::Attach(std::unique_ptr<raft::Core> core, std::unique_ptr<sto
   // A log that is compacted to its end is committed from the start, and no event reports that.
   context_.offsets.OnCommitted(context_.replica.core().commit_index());
   producers_.Start();
+  StartTieringIfNeeded();
   if (groups_ != nullptr) groups_->Start();
   if (transactions_ != nullptr) transactions_->Start();
 }
@@ -78,6 +80,8 @@ void DataPartition::Stop(const absl::Status& reason, Task closed) {
   UpdateLeaderless();
   if (groups_ != nullptr) groups_->Stop();
   if (transactions_ != nullptr) transactions_->Stop();
+  context_.tiering = nullptr;
+  if (const std::unique_ptr<Tiering> tiering = std::move(tiering_)) tiering->Stop(reason);
   writer_.Fail(reason);
   reader_.Wake(0);
   reader_.Clear();
@@ -85,6 +89,21 @@ void DataPartition::Stop(const absl::Status& reason, Task closed) {
   closing_ = shared_from_this();
   compaction_->Stop(
       [this, closed = std::move(closed)]() mutable { CloseReplica(std::move(closed)); });
+}
+
+void DataPartition::Abandon() {
+  context_.tiering = nullptr;
+  tiering_.reset();
+  closing_.reset();
+}
+
+void DataPartition::StartTieringIfNeeded() {
+  if (tiering_ != nullptr || (!context_.config->remote_storage && !context_.replica.log().tier())) {
+    return;
+  }
+  tiering_ = std::make_unique<Tiering>(context_, events_.remote, leadership_, producers_, writer_,
+                                       [this] { reader_.Wake(kRecount); });
+  context_.tiering = tiering_.get();
 }
 
 void DataPartition::CloseReplica(Task closed) {
@@ -133,6 +152,7 @@ void DataPartition::OnNode(NodeId node, bool reachable) { leadership_.OnNode(nod
 // Batches wait for that, and readers of committed transactions.
 void DataPartition::OnProducersReady() {
   writer_.ProposeQueued();
+  if (tiering_ != nullptr) tiering_->OnProgress();
   reader_.Wake(0);
 }
 
@@ -166,6 +186,7 @@ void DataPartition::OnRole() {
 
 void DataPartition::OnLeadershipEnded() {
   context_.offsets.DropProposed();
+  if (tiering_ != nullptr) tiering_->OnLeadershipEnded();
   producers_.OnLeadershipEnd();
   reader_.Clear();
   writer_.ClearLeaderState();
@@ -197,6 +218,7 @@ void DataPartition::OnProgress() {
   UpdateLeaderless();
   leadership_.WarnIfLackingRecords();
   if (context_.DiskHangs()) context_.disk_waiters.FailAll(context_.HungDiskError());
+  StartTieringIfNeeded();
   if (!leadership_.leading()) return;
   if (leadership_.OnProgress()) {
     producers_.OnLeaderConfirmed();
@@ -205,6 +227,7 @@ void DataPartition::OnProgress() {
   writer_.OnProgress();
   leadership_.Reconfigure();
   compaction_->RaiseBound();
+  if (tiering_ != nullptr) tiering_->OnProgress();
 }
 
 void DataPartition::OnStorageFailed(const absl::Status& reason) {
@@ -272,7 +295,9 @@ void DataPartition::Check(LogIndex from, size_t bytes_max, storage::Log::CheckDo
 
 void DataPartition::ApplyRetention() {
   // Coordinators have their own rules for what they keep.
-  if (context_.open && groups_ == nullptr && transactions_ == nullptr) writer_.ApplyRetention();
+  if (!context_.open || groups_ != nullptr || transactions_ != nullptr) return;
+  if (tiering_ != nullptr) return tiering_->ApplyRetention();
+  writer_.ApplyRetention({});
 }
 
 void DataPartition::AwaitCoordinator(absl::AnyInvocable<void(absl::Status) &&> done) {

@@ -6,6 +6,7 @@
 //   PartitionReader  fetches; OffsetSearch: ListOffsets
 //   ProducerKeeper   idempotent producers, transactions
 //   LogCompaction    compaction
+//   Tiering          uploads, remote reads and remote deletions
 //   ConsumerGroups   in partitions of __consumer_offsets, on a CoordinatorHost
 //   Transactions     in those of __transaction_state, the same
 //
@@ -37,6 +38,8 @@
 
 namespace garam {
 
+class RemoteStorage;
+
 class DataPartition final : public Partition,
                             public ReplicaEvents,
                             public std::enable_shared_from_this<DataPartition> {
@@ -51,6 +54,7 @@ class DataPartition final : public Partition,
     // The log here is damaged, and the others have what it held: replace this replica.
     std::function<void(RaftGroupId)> replaceable;
     LeaderlessState::Options leaderless;
+    std::shared_ptr<RemoteStorage> remote;
   };
 
   DataPartition(Shard& shard, PartitionIdentity identity, std::shared_ptr<const TopicConfig> config,
@@ -76,7 +80,7 @@ class DataPartition final : public Partition,
   // Ends every waiter with `reason` and closes the replica; `closed` runs when all is quiet.
   void Stop(const absl::Status& reason, Task closed);
   // The process of this partition has been killed: what is being closed will never be quiet.
-  void Abandon() { closing_.reset(); }
+  void Abandon();
 
   // Membership: see Leadership.
   void SetWanted(raft::WantedMembers wanted, NodeId preferred);
@@ -192,6 +196,7 @@ class DataPartition final : public Partition,
  private:
   void OnProducersReady();
   void UpdateLeaderless();
+  void StartTieringIfNeeded();
   void OnReplaced(Offset end);
   template <class Result>
   absl::AnyInvocable<void(Result) &&> Holding(absl::AnyInvocable<void(Result) &&> done);
@@ -211,6 +216,7 @@ class DataPartition final : public Partition,
   PartitionReader reader_;
   OffsetSearch search_;
   const std::shared_ptr<LogCompaction> compaction_;
+  std::unique_ptr<Tiering> tiering_;
   std::unique_ptr<ConsumerGroups> groups_;
   std::unique_ptr<Transactions> transactions_;
   std::shared_ptr<DataPartition> closing_;  // Itself, from Stop until all is quiet.

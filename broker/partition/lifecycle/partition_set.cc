@@ -312,11 +312,14 @@ void PartitionSet::RetryLater() {
 DataPartition::Events PartitionSet::EventsOf(LogIndex since) {
   LeaderlessState::Options leaderless = options_.leaderless;
   leaderless.since = since;
-  return {options_.announce, options_.on_members, options_.on_can_append,
+  return {options_.announce,
+          options_.on_members,
+          options_.on_can_append,
           [this](RaftGroupId group) {
             options_.shards[0]->executor().Post([this, group] { Replace(group); });
           },
-          std::move(leaderless)};
+          std::move(leaderless),
+          options_.remote};
 }
 
 void PartitionSet::CannotOpen(const storage::LogIdentity& identity,

@@ -64,6 +64,7 @@ class PartitionSet {
     LeaderlessState::Options leaderless;  // Without `since`.
     // Executor 0. Without a controller, a replica that was moved away keeps its files.
     std::function<bool()> has_controller;
+    std::shared_ptr<RemoteStorage> remote;
   };
 
   explicit PartitionSet(Options options);

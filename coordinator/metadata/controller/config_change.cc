@@ -13,6 +13,7 @@
 #include "coordinator/metadata/controller/controller_messages.h"
 #include "coordinator/metadata/image/config_level.h"
 #include "coordinator/metadata/image/metadata_codec.h"
+#include "coordinator/metadata/image/tiered_topics.h"
 #include "proto/controller.pb.h"
 
 namespace garam {
@@ -100,6 +101,7 @@ absl::StatusOr<std::string> ChangeTopic(const MetadataImage& image,
     return MakeError(Errc::kInvalidConfig,
                      absl::StrCat(kRestoreIdConfig, " can be set only when a topic is created."));
   }
+  RETURN_IF_ERROR(CheckTieringChange(topic->name, topic->configs, configs));
   ASSIGN_OR_RETURN(const uint32_t level, LevelOfTopicConfigs(image, configs));
   metadata::Command command = NewCommand(level);
   command.mutable_alter_topic()->set_id(std::string(topic->id.raw()));
@@ -120,7 +122,8 @@ absl::StatusOr<std::string> ChangeBroker(const MetadataImage& image,
     RETURN_IF_ERROR(defaults.take_broker_configs(change.broker, configs));
   }
   if (configs == before) return std::string();
-  metadata::Command command = NewCommand();
+  ASSIGN_OR_RETURN(const uint32_t level, LevelOfBrokerConfigs(image, configs));
+  metadata::Command command = NewCommand(level);
   command.mutable_set_broker_configs()->set_node(change.broker.value());
   *command.mutable_set_broker_configs()->mutable_configs() = ToProto(configs);
   return command.SerializeAsString();

@@ -247,11 +247,23 @@ struct AlterScramUsers {
   static absl::StatusOr<AlterScramUsers> Read(const controller::Request& proto);
 };
 
+// The objects of this deleted topic are gone; see MetadataImage::deleted_tiered_topics.
+struct ForgetTieredTopic {
+  using Reply = std::monostate;
+  static constexpr int kNumber = 70;
+
+  TopicId topic{};
+
+  absl::StatusOr<Reply> Plan(ControllerTurn& turn) const;
+  void Write(controller::Request& to) const;
+  static absl::StatusOr<ForgetTieredTopic> Read(const controller::Request& proto);
+};
+
 using ControllerRequest =
     std::variant<CreateTopics, DeleteTopics, RegisterBroker, MoveReplicas, MembersReached,
                  UnregisterBroker, AlterConfigs, CreatePartitions, AllocateProducerIds, AlterQuotas,
                  UpdateFeatures, DescribeQuorum, FenceBrokers, RecoverPartitions, CreateAcls,
-                 DeleteAcls, AlterScramUsers>;
+                 DeleteAcls, AlterScramUsers, ForgetTieredTopic>;
 
 // Every kind of Reply above.
 using ControllerResult =

@@ -12,6 +12,7 @@
 #include "coordinator/metadata/image/cluster_level.h"
 #include "coordinator/metadata/image/config_level.h"
 #include "coordinator/metadata/image/metadata_codec.h"
+#include "coordinator/metadata/image/tiered_topics.h"
 #include "coordinator/metadata/image/topic_name.h"
 #include "proto/controller.pb.h"
 #include "proto/metadata.pb.h"
@@ -64,6 +65,7 @@ absl::StatusOr<PlannedTopic> TopicPlanner::Plan(const TopicSpec& spec) {
   if (defaults_.take_configs) {
     ASSIGN_OR_RETURN(planned.topic.configs, defaults_.take_configs(configs));
   }
+  RETURN_IF_ERROR(CheckTieringChange(spec.name, {}, configs));
   ASSIGN_OR_RETURN(uint32_t level, LevelOfTopicConfigs(*image_, configs));
   if (spec.name == kTransactionsTopic) {
     level = kTransactionsLevel;

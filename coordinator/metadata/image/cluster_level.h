@@ -16,6 +16,7 @@
 //   8      share groups (their records in __consumer_offsets, and their settings)
 //   9      updates of share states; dead letters with generated keys or without their values;
 //          the retry backoff of share groups
+//   10     tiered storage (storage/format/tier_state.h)
 //
 // To add something that the previous release would not understand, or would lose:
 //
@@ -44,7 +45,7 @@
 namespace garam {
 
 // The highest level that this build supports; kMetadataFormatMin is the lowest.
-inline constexpr uint32_t kClusterLevelMax = 9;
+inline constexpr uint32_t kClusterLevelMax = 10;
 
 // An older leader would reject transaction markers, and its consumers would see aborted records.
 inline constexpr uint32_t kTransactionsLevel = 4;
@@ -71,6 +72,9 @@ inline constexpr uint32_t kShareUpdatesLevel = 9;
 
 // An older leader would ignore a group's retry backoff, and deliver its records again at once.
 inline constexpr uint32_t kRetryBackoffLevel = 9;
+
+// An older replica would reject the log entries of a tiered partition.
+inline constexpr uint32_t kTieringLevel = 10;
 
 // The controller raises the cluster to this level as soon as every broker supports it. That rules
 // out a rollback, so increase it only for formats that brokers use without a user's request.

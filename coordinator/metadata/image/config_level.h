@@ -19,6 +19,9 @@ namespace garam {
 // kUnsupportedVersion, naming the key, if a registered broker does not support that level.
 absl::StatusOr<uint32_t> LevelOfTopicConfigs(const MetadataImage& image,
                                              const std::map<std::string, std::string>& configs);
+// The same for a broker's dynamic configuration.
+absl::StatusOr<uint32_t> LevelOfBrokerConfigs(const MetadataImage& image,
+                                              const std::map<std::string, std::string>& configs);
 // The same for a group.
 absl::StatusOr<uint32_t> LevelOfGroupConfigs(const MetadataImage& image,
                                              const std::map<std::string, std::string>& configs);

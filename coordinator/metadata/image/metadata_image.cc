@@ -161,6 +161,8 @@ absl::Status MetadataImage::Change(const metadata::Command& command, Applied& ap
     case metadata::Command::kSetScramUser:
       applied.security_changed = true;
       return ChangeSecurity(command);
+    case metadata::Command::kForgetTieredTopic:
+      return ForgetTiered(command.forget_tiered_topic().id());
     case metadata::Command::COMMAND_NOT_SET:
       break;
   }
@@ -302,6 +304,7 @@ absl::Status MetadataImage::Create(const metadata::CreateTopic& command) {
     return MakeError(Errc::kTopicExists, absl::StrCat("Topic '", topic.name, "' already exists."));
   }
   RETURN_IF_ERROR(CheckNew(topic.partitions));
+  NoteIfTiered(topic);
   topics_.Put(std::move(topic));
   return absl::OkStatus();
 }
@@ -327,6 +330,7 @@ absl::Status MetadataImage::Change(const metadata::AlterTopic& command, Applied&
   }
   TopicImage topic = *known;
   topic.configs = FromProto(command.configs());
+  NoteIfTiered(topic);
   topics_.Put(std::move(topic));
   applied.changed_topics.push_back(id);
   return absl::OkStatus();
@@ -386,6 +390,16 @@ absl::Status MetadataImage::Delete(const TopicId& id) {
     return MakeError(Errc::kUnknownTopicId, "This server does not host this topic ID.");
   }
   topics_.Erase(*topic);
+  if (tiered_topics_.Find(id) != nullptr) {
+    tiered_topics_ = tiered_topics_.Erase(id);
+    deleted_tiered_topics_ = deleted_tiered_topics_.Set(id, {});
+  }
+  return absl::OkStatus();
+}
+
+absl::Status MetadataImage::ForgetTiered(const std::string& raw_id) {
+  ASSIGN_OR_RETURN(const TopicId id, TopicIdFromProto(raw_id));
+  deleted_tiered_topics_ = deleted_tiered_topics_.Erase(id);
   return absl::OkStatus();
 }
 

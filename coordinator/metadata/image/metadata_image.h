@@ -100,6 +100,8 @@ using QuotaTable = std::map<QuotaEntity, QuotaValues>;
 
 using NodeImages = std::map<NodeId, std::shared_ptr<const BrokerImage>>;
 
+using TopicIdSet = PersistentMap<TopicId, std::monostate>;
+
 class MetadataImage {
  public:
   // What one committed command did.
@@ -184,6 +186,11 @@ class MetadataImage {
   std::optional<sasl::ScramCredential> FindScramCredential(sasl::Mechanism mechanism,
                                                            std::string_view user) const;
 
+  // The first part of the keys of this cluster's objects; 0 until a topic is tiered.
+  uint64_t remote_store_id() const { return remote_store_id_; }
+  // The deleted topics that were tiered at any time, until their objects are gone.
+  const TopicIdSet& deleted_tiered_topics() const { return deleted_tiered_topics_; }
+
   size_t topic_count() const { return topics_.topic_count(); }
   size_t partition_count() const { return topics_.partition_count(); }
   // Null when there is none.
@@ -224,6 +231,7 @@ class MetadataImage {
   absl::Status Replace(const metadata::ReplaceVoter& command);
   absl::Status Create(const metadata::CreateTopic& command);
   absl::Status Delete(const TopicId& id);
+  absl::Status ForgetTiered(const std::string& raw_id);
   absl::Status CheckNew(const std::vector<PartitionImage>& partitions) const;
   absl::Status Change(const metadata::AlterTopic& command, Applied& applied);
   absl::Status Change(const metadata::AddPartitions& command, Applied& applied);
@@ -237,6 +245,8 @@ class MetadataImage {
   // metadata_image_recovery.cc
   void Change(const metadata::FenceBrokers& command, Applied& applied);
   absl::Status Change(const metadata::RecoverPartition& command, Applied& applied);
+  // tiered_topics.cc
+  void NoteIfTiered(const TopicImage& topic);
   // metadata_image_security.cc
   absl::Status ChangeAcls(const metadata::Acls& command, bool (AclSet::*change)(const Acl&));
   absl::Status Change(const metadata::SetScramUser& command);
@@ -261,6 +271,9 @@ class MetadataImage {
   AclSet acls_;
   LogIndex acls_index_;
   PersistentMap<std::string, std::shared_ptr<const ScramUserImage>> scram_users_;
+  uint64_t remote_store_id_ = 0;
+  TopicIdSet tiered_topics_;  // The existing topics that were tiered at any time.
+  TopicIdSet deleted_tiered_topics_;
   TopicIndex topics_;
 };
 

@@ -12,6 +12,19 @@
 #include "proto/metadata.pb.h"
 
 namespace garam {
+namespace {
+
+absl::StatusOr<TopicIdSet> TopicIdsFromProto(
+    const google::protobuf::RepeatedPtrField<std::string>& raw_ids) {
+  TopicIdSet ids;
+  for (const std::string& raw : raw_ids) {
+    ASSIGN_OR_RETURN(const TopicId id, TopicIdFromProto(raw));
+    ids = ids.Set(id, {});
+  }
+  return ids;
+}
+
+}  // namespace
 
 std::string MetadataImage::EncodeSnapshot() const {
   metadata::Snapshot snapshot;
@@ -51,6 +64,13 @@ std::string MetadataImage::EncodeSnapshot() const {
       [&snapshot](const std::string& name, const std::shared_ptr<const ScramUserImage>& user) {
         *snapshot.add_scram_users() = ToProto(name, *user);
       });
+  snapshot.set_remote_store_id(remote_store_id_);
+  tiered_topics_.ForEach([&snapshot](const TopicId& id, std::monostate) {
+    snapshot.add_tiered_topics(std::string(id.raw()));
+  });
+  deleted_tiered_topics_.ForEach([&snapshot](const TopicId& id, std::monostate) {
+    snapshot.add_deleted_tiered_topics(std::string(id.raw()));
+  });
   // Protobuf parses concatenated messages as one, so an unchanged topic is not encoded again.
   std::string blob = snapshot.SerializeAsString();
   topics_.AppendEncoded(
@@ -104,6 +124,10 @@ absl::StatusOr<std::shared_ptr<const MetadataImage>> MetadataImage::DecodeSnapsh
     return DamagedMetadata("a snapshot has a Raft group id that was never assigned");
   }
   image->topics_.set_next_group(RaftGroupId(snapshot.next_group()));
+  image->remote_store_id_ = snapshot.remote_store_id();
+  ASSIGN_OR_RETURN(image->tiered_topics_, TopicIdsFromProto(snapshot.tiered_topics()));
+  ASSIGN_OR_RETURN(image->deleted_tiered_topics_,
+                   TopicIdsFromProto(snapshot.deleted_tiered_topics()));
   image->next_producer_id_ = static_cast<int64_t>(snapshot.next_producer_id());
   return image;
 }

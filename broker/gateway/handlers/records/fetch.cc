@@ -107,7 +107,9 @@ class FetchOperation : public std::enable_shared_from_this<FetchOperation> {
     };
     // A session that is closed asks for nothing, and a consumer that closes waits for the answer.
     const int32_t wait_ms = context_.wishes.empty() ? 0 : std::max(message.max_wait_ms, 0);
-    plan.deadline = broker.clock().Mono() + Millis(wait_ms);
+    const MonoTime now = broker.clock().Mono();
+    plan.deadline = now + Millis(wait_ms);
+    plan.download_deadline = now + broker.config().tiering.fetch_wait;
     plan.items.reserve(context_.wishes.size());
     const std::shared_ptr<const std::set<NodeId>> nearby = BrokersIn(message.rack_id);
     as_replica_ = message.replica_id >= 0 || message.replica_state.replica_id >= 0;

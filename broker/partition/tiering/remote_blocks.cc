@@ -1,0 +1,177 @@
+#include "broker/partition/tiering/remote_blocks.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace garam {
+namespace {
+
+constexpr size_t kReadAheadBlocksMax = 16;
+constexpr Duration kBlockTrimInterval = Millis(250);
+// How long a block stays unused, before and after a reader has reached its end.
+constexpr Duration kBlockIdleMax = std::chrono::seconds(30);
+constexpr Duration kFinishedBlockIdleMax = std::chrono::seconds(5);
+// How long a block stays while downloads wait for memory: until its reader returns, and otherwise.
+constexpr Duration kAwaitedBlockTurn = std::chrono::seconds(5);
+constexpr Duration kBlockTurn = std::chrono::seconds(1);
+
+}  // namespace
+
+RemoteBlocks::RemoteBlocks(const TierContext& context, RemoteIndex& index)
+    : context_(context), index_(index), trim_(context.executor(), [this] { Trim(); }) {}
+
+RemoteBlocks::Entries::iterator RemoteBlocks::EntryOf(Offset offset) {
+  const auto found = entries_.upper_bound(offset);
+  return found != entries_.end() && found->second.base <= offset ? found : entries_.end();
+}
+
+RemoteBlocks::BlockPtr RemoteBlocks::Find(Offset offset) {
+  const auto found = EntryOf(offset);
+  return found == entries_.end() ? nullptr : found->second.block;
+}
+
+// Takes `done` and returns true if the block is in memory or is being downloaded.
+bool RemoteBlocks::Await(Offset offset, Done& done) {
+  const auto found = EntryOf(offset);
+  if (found == entries_.end()) return false;
+  if (found->second.block != nullptr) {
+    std::move(done)(found->second.block);
+  } else {
+    found->second.is_awaited = true;
+    found->second.waiters.push_back(std::move(done));
+  }
+  return true;
+}
+
+void RemoteBlocks::Load(Offset offset, Done done) {
+  if (Await(offset, done)) return;
+  index_.Find(offset, [this, offset, done = std::move(done)](
+                          const absl::StatusOr<RemoteIndex::Segment>& segment) mutable {
+    if (!segment.ok()) return std::move(done)(segment.status());
+    if (Await(offset, done)) return;
+    const storage::BlockInfo& block = segment->trailer->BlockOf(offset);
+    // Only blocks of overlapping segments can hide this one. They give way.
+    for (auto at = entries_.upper_bound(offset); at != entries_.end() && at->first <= block.end;) {
+      if (at->second.block == nullptr) {
+        at->second.waiters.emplace_back([this, offset, done = std::move(done)](auto) mutable {
+          Load(offset, std::move(done));
+        });
+        return;
+      }
+      at = entries_.erase(at);
+    }
+    Entry& entry = entries_[block.end];
+    entry.base = block.base;
+    Await(offset, done);
+    Queue(*segment, block);
+  });
+}
+
+void RemoteBlocks::Queue(const RemoteIndex::Segment& segment, const storage::BlockInfo& block) {
+  MemoryBudget& memory = context_.remote->block_memory();
+  MemoryBudget::Charge charge;
+  if (memory.TryCharge(block.size, charge)) return Download(segment, block, std::move(charge));
+  // The callback keeps the budget alive until its charge is released.
+  memory.WhenFits(block.size, context_.executor(),
+                  [this, owner = lifetime_.token(), remote = context_.remote, segment,
+                   block](MemoryBudget::Charge granted) {
+                    if (!owner.ended()) Download(segment, block, std::move(granted));
+                  });
+}
+
+void RemoteBlocks::Download(const RemoteIndex::Segment& segment, const storage::BlockInfo& block,
+                            MemoryBudget::Charge charge) {
+  entries_.at(block.end).charge = std::move(charge);
+  context_.stats->fetch_requests.Add();
+  context_.Run(
+      RemoteStorage::Lane::kRead, lifetime_,
+      [segment, block](const storage::PartitionObjects& objects) {
+        return objects.GetBlock(segment.name, *segment.trailer, block);
+      },
+      [this, end = block.end](auto result) { OnDownloaded(end, std::move(result)); });
+}
+
+void RemoteBlocks::OnDownloaded(Offset end, absl::StatusOr<storage::Block> block) {
+  const auto at = entries_.find(end);
+  if (!block.ok()) {
+    context_.stats->fetch_errors.Add();
+    if (absl::IsNotFound(block.status())) index_.Clear();
+    return Complete(at, block.status());
+  }
+  context_.stats->fetch_bytes.Add(block->info().size);
+  Entry& entry = at->second;
+  entry.block = std::make_shared<const storage::Block>(*std::move(block));
+  entry.loaded_at = entry.used_at = context_.now();
+  trim_.ArmNoLaterThan(context_.now() + kBlockTrimInterval);
+  Complete(at, entry.block);
+}
+
+void RemoteBlocks::Complete(Entries::iterator at, const absl::StatusOr<BlockPtr>& result) {
+  std::vector<Done> waiters = std::exchange(at->second.waiters, {});
+  if (!result.ok()) entries_.erase(at);
+  for (Done& done : waiters) std::move(done)(result);
+}
+
+// The window doubles whenever a reader reaches a block that has not arrived.
+void RemoteBlocks::OnRead(const storage::Block& block, Offset next) {
+  const Offset end = block.info().end;
+  const auto at = entries_.find(end);
+  if (at == entries_.end()) return;
+  Entry& entry = at->second;
+  entry.used_at = context_.now();
+  if (!entry.first_read_at) entry.first_read_at = entry.used_at;
+  entry.is_finished = next == end;
+  if (!entry.is_finished) return;
+  const size_t window = Find(end) != nullptr
+                            ? entry.window
+                            : std::clamp<size_t>(2 * entry.window, 2, kReadAheadBlocksMax);
+  if (IsExpired(entry)) entries_.erase(at);
+  ReadAhead(end, window, window);
+}
+
+// Read-ahead leaves half of the memory to the blocks that readers are waiting for.
+void RemoteBlocks::ReadAhead(Offset from, size_t count, size_t window) {
+  for (auto at = EntryOf(from); count > 0 && at != entries_.end(); at = EntryOf(from), --count) {
+    at->second.window = std::max(at->second.window, window);
+    from = at->first;
+  }
+  const MemoryBudget& memory = context_.remote->block_memory();
+  if (count == 0 || from >= context_.log().local_start_offset() || from >= context_.state()->end ||
+      memory.used() > memory.bytes_max() / 2 || std::exchange(is_finding_ahead_, true)) {
+    return;
+  }
+  index_.Find(from, [this, from, count, window](const absl::StatusOr<RemoteIndex::Segment>& found) {
+    is_finding_ahead_ = false;
+    if (!found.ok()) return;  // The reader gets the error when it asks for this offset.
+    if (EntryOf(from) == entries_.end()) {
+      const storage::BlockInfo& block = found->trailer->BlockOf(from);
+      const auto next = entries_.upper_bound(from);
+      MemoryBudget::Charge charge;
+      if (next != entries_.end() && next->first <= block.end) return;
+      if (!context_.remote->block_memory().TryCharge(block.size, charge)) return;
+      entries_[block.end].base = block.base;
+      Download(*found, block, std::move(charge));
+    }
+    ReadAhead(from, count, window);
+  });
+}
+
+bool RemoteBlocks::IsExpired(const Entry& entry) const {
+  if (entry.block == nullptr) return false;
+  const MemoryBudget& memory = context_.remote->block_memory();
+  const MonoTime now = context_.now();
+  if (entry.is_finished && memory.used() > memory.bytes_max() / 4) return true;
+  if (memory.has_waiters()) {
+    if (entry.is_finished) return true;
+    if (entry.first_read_at) return now - *entry.first_read_at >= kBlockTurn;
+    return now - entry.loaded_at >= (entry.is_awaited ? kAwaitedBlockTurn : kBlockTurn);
+  }
+  return now - entry.used_at >= (entry.is_finished ? kFinishedBlockIdleMax : kBlockIdleMax);
+}
+
+void RemoteBlocks::Trim() {
+  std::erase_if(entries_, [this](const auto& entry) { return IsExpired(entry.second); });
+  if (!entries_.empty()) trim_.ArmNoLaterThan(context_.now() + kBlockTrimInterval);
+}
+
+}  // namespace garam

@@ -1,0 +1,194 @@
+#include "broker/partition/tiering/remote_cleaner.h"
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "common/logging.h"
+#include "common/mutation.h"
+
+namespace garam {
+namespace {
+
+using storage::PartitionObjects;
+using storage::StartMarker;
+
+constexpr size_t kGarbagePageKeys = 100;
+// Then the uploads of other partitions get the thread.
+constexpr size_t kDeletionsPerJob = 10;
+constexpr Offset kAllOffsets{std::numeric_limits<int64_t>::max()};
+
+}  // namespace
+
+RemoteCleaner::RemoteCleaner(const TierContext& context, PartitionWriter& writer,
+                             std::function<void()> on_progress)
+    : context_(context),
+      writer_(writer),
+      on_progress_(std::move(on_progress)),
+      task_(context, context.stats->delete_errors, [this] { Step(); }),
+      lag_bytes_(context.stats->delete_lag_bytes),
+      lag_segments_(context.stats->delete_lag_segments) {}
+
+bool RemoteCleaner::IsDisabling() const {
+  return context_.state()->mode == storage::TierState::Mode::kDeleting;
+}
+
+void RemoteCleaner::Step() {
+  if (!IsDisabling()) {
+    if (!is_surveyed_) return Survey();
+    // The first marker must include a log start offset that the survey has raised.
+    if (!published_ && writer_.HasUncommittedStart()) return;
+    if (published_ != context_.state()->start) return Publish();
+  }
+  PlanSweep();
+  if (!sweep_) return task_.OnIdle();
+  // An ordinary sweep is listed before its delay, so that the metrics show it.
+  if ((sweep_->found || sweep_->is_repeat) && context_.now() < sweep_->delete_at) {
+    task_.OnIdle();
+    return StepAt(sweep_->delete_at);
+  }
+  sweep_->found ? DeleteGarbage() : ListGarbage();
+}
+
+void RemoteCleaner::Survey() {
+  task_.Begin();
+  context_.Run(
+      RemoteStorage::Lane::kRead, lifetime_,
+      [state = context_.state()](
+          const PartitionObjects& objects) -> absl::StatusOr<std::vector<StartMarker>> {
+        ASSIGN_OR_RETURN(std::vector<StartMarker> markers, objects.ListMarkers());
+        std::erase_if(markers,
+                      [&](const auto& one) { return one.generation != state->generation; });
+        if (!markers.empty() || !state->has_remote_only()) return markers;
+        ASSIGN_OR_RETURN(const auto listed, objects.ListSegments(*state, state->start, 1));
+        if (!listed.empty()) return markers;
+        return storage::StoreError(absl::StrCat(objects.location(),
+                                                " lacks the partition's objects; check that all "
+                                                "brokers have the same object store"));
+      },
+      [this](const absl::StatusOr<std::vector<StartMarker>>& markers) {
+        is_surveyed_ = task_.End(markers.ok() ? OnSurveyed(*markers) : markers.status(),
+                                 "use the object store");
+      });
+}
+
+// After an unclean election, an earlier leader may have deleted objects below a log start offset
+// that this replica has never received.
+absl::Status RemoteCleaner::OnSurveyed(const std::vector<StartMarker>& markers) {
+  if (markers.empty() || Mutated(Mutation::kStartMarkerIgnored)) return absl::OkStatus();
+  storage::TierState state = *writer_.LatestTier();
+  const Offset start = std::min(markers.back().start, state.local_start);
+  if (start <= state.start || markers.back().term >= context_.partition.replica.core().term()) {
+    return absl::OkStatus();
+  }
+  LogWarn("{}: an earlier leader has deleted the remote records below offset {}",
+          context_.partition.identity.name(), start.value());
+  state.AdvanceStart(start);
+  return writer_.ProposeTier(std::move(state));
+}
+
+void RemoteCleaner::Publish() {
+  const StartMarker marker{context_.state()->generation, context_.partition.replica.core().term(),
+                           context_.state()->start};
+  task_.Begin();
+  context_.Run(
+      RemoteStorage::Lane::kRead, lifetime_,
+      [marker](const PartitionObjects& objects) {
+        storage::BytesBody empty({});
+        return objects.Put(NameOf(marker), empty);
+      },
+      [this, marker](const absl::Status& status) {
+        if (!task_.End(status, "write to the object store")) return;
+        published_ = marker.start;
+        on_progress_();
+      });
+}
+
+// The delay lets followers learn the log start offset, and running downloads finish.
+void RemoteCleaner::PlanSweep() {
+  Offset below = IsDisabling() ? kAllOffsets : *published_;
+  if (Mutated(Mutation::kDeletesAboveStart) && !IsDisabling()) below = below + 1;
+  if ((sweep_ && !sweep_->is_repeat) || swept_below_ >= below) return;
+  const Duration delay =
+      IsDisabling() ? Duration() : BoundedMillis(context_.partition.config->file_delete_delay_ms);
+  sweep_ = {.below = below, .delete_at = context_.now() + delay};
+}
+
+// A leader that has been replaced must not delete the objects of its successors.
+void RemoteCleaner::ListGarbage() {
+  const Term term = context_.partition.replica.core().term();
+  const StartMarker kept{context_.state()->generation, term, sweep_->below};
+  task_.Begin();
+  context_.Run(
+      RemoteStorage::Lane::kRead, lifetime_,
+      [kept](const PartitionObjects& objects) -> absl::StatusOr<std::deque<Garbage>> {
+        std::deque<Garbage> found;
+        RETURN_IF_ERROR(objects.ForEachSegment(
+            Offset(0), kGarbagePageKeys,
+            [&](const storage::RemoteSegment& segment, int64_t size, bool /*is_page_end*/) {
+              if (segment.end > kept.start) return false;
+              if (segment.generation <= kept.generation && segment.epoch <= kept.term) {
+                found.push_back({NameOf(segment), size});
+              }
+              return found.size() < kGarbagePageKeys;
+            }));
+        if (!found.empty()) return found;
+        ASSIGN_OR_RETURN(const std::vector<StartMarker> markers, objects.ListMarkers());
+        for (const StartMarker& marker : markers) {
+          if (marker < kept) found.push_back({NameOf(marker), 0});
+        }
+        return found;
+      },
+      [this](absl::StatusOr<std::deque<Garbage>> found) {
+        if (task_.End(found.status(), "list expired objects")) OnGarbageListed(*std::move(found));
+      });
+}
+
+void RemoteCleaner::OnGarbageListed(std::deque<Garbage> found) {
+  if (!found.empty()) {
+    sweep_->found = std::move(found);
+    return MeasureLag();
+  }
+  swept_below_ = sweep_->below;
+  if (sweep_->is_repeat) {
+    sweep_.reset();
+  } else {
+    sweep_ = {sweep_->below, context_.now() + context_.settings().late_write_max, true};
+  }
+  on_progress_();
+}
+
+void RemoteCleaner::DeleteGarbage() {
+  const std::deque<Garbage>& found = *sweep_->found;
+  const auto count = static_cast<ptrdiff_t>(std::min(found.size(), kDeletionsPerJob));
+  std::vector<Garbage> some(found.begin(), found.begin() + count);
+  context_.stats->delete_requests.Add(static_cast<uint64_t>(
+      std::ranges::count_if(some, [](const Garbage& one) { return one.bytes > 0; })));
+  task_.Begin();
+  context_.Run(
+      RemoteStorage::Lane::kWrite, lifetime_,
+      [some = std::move(some)](const PartitionObjects& objects) -> absl::Status {
+        for (const Garbage& garbage : some) RETURN_IF_ERROR(objects.Delete(garbage.name));
+        return absl::OkStatus();
+      },
+      [this, count](const absl::Status& status) {
+        if (!task_.End(status, "delete expired objects")) return;
+        sweep_->found->erase(sweep_->found->begin(), sweep_->found->begin() + count);
+        MeasureLag();
+        if (sweep_->found->empty()) sweep_->found.reset();
+      });
+}
+
+void RemoteCleaner::MeasureLag() {
+  int64_t bytes = 0;
+  int64_t count = 0;
+  for (const Garbage& garbage : *sweep_->found) {
+    bytes += garbage.bytes;
+    count += garbage.bytes > 0 ? 1 : 0;
+  }
+  lag_bytes_.Set(bytes);
+  lag_segments_.Set(count);
+}
+
+}  // namespace garam

@@ -1,0 +1,70 @@
+// Searches the records below the local log start offset by their timestamps.
+//
+// Threads:   the partition's shard. A callback may run before its call returns.
+// Ownership: a part of Tiering. Call Stop before destroying it.
+// Errors:    kStorage; kTimedOut if the store is slow, in which case a retry finds the listings and
+//            blocks that have arrived meanwhile.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+
+#include "broker/partition/partition.h"
+#include "broker/partition/tiering/remote_blocks.h"
+
+namespace garam {
+
+class RemoteSearch {
+ public:
+  struct Result {
+    std::optional<Bytes> batch{};
+    int64_t timestamp_ms = -1;
+    Offset searched_until{};  // The search has covered the offsets below this one.
+  };
+  using Done = absl::AnyInvocable<void(absl::StatusOr<Result>) &&>;
+
+  RemoteSearch(const TierContext& context, RemoteIndex& index, RemoteBlocks& blocks)
+      : context_(context), index_(index), blocks_(blocks) {}
+
+  // Gives the first batch from `from` on whose largest timestamp is at least `timestamp_ms`.
+  void FindBatch(int64_t timestamp_ms, Offset from, Done done);
+  // Gives the largest timestamp, and no batch.
+  void FindMaxTimestamp(Done done);
+  // Gives the first timestamp of the block that has `offset`, without downloading the block. It
+  // waits only briefly, because a scrape of the metrics waits for it.
+  void EstimateTimestamp(Offset offset, Done done);
+
+  // Fails the running searches.
+  void Stop(const absl::Status& reason);
+
+ private:
+  using Id = uint64_t;
+  struct Search {
+    Done done;
+    TimerId timer = kNoTimer;
+    int64_t timestamp_ms = -1;
+  };
+
+  Id Begin(Duration timeout, int64_t timestamp_ms, Done done);
+  void End(Id id, absl::StatusOr<Result> result);
+  // Wraps `next`, which continues a search with the value of a successful step at `offset`.
+  template <class Next>
+  auto Step(Id id, Offset offset, Next next);
+  // Continues with `step` in a later task, at an offset that the log has, or ends the search.
+  void Continue(Id id, Offset from, void (RemoteSearch::*step)(Id, Offset));
+  void SearchListing(Id id, Offset from);
+  void SearchSegment(Id id, Offset from);
+  void MaximizeListing(Id id, Offset from);
+  void MaximizeSegment(Id id, Offset from);
+
+  const TierContext& context_;
+  RemoteIndex& index_;
+  RemoteBlocks& blocks_;
+  Id last_id_ = 0;
+  std::map<Id, Search> searches_;
+  Lifetime lifetime_;
+};
+
+}  // namespace garam

@@ -1,0 +1,168 @@
+#include "broker/partition/tiering/segment_uploader.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "common/logging.h"
+#include "common/mutation.h"
+#include "storage/log/segment_upload.h"
+
+namespace garam {
+
+using storage::RemoteSegment;
+using storage::SegmentInfo;
+using storage::TierState;
+
+SegmentUploader::SegmentUploader(const TierContext& context, const ProducerKeeper& producers,
+                                 PartitionWriter& writer, std::function<bool()> is_store_checked)
+    : context_(context),
+      producers_(producers),
+      writer_(writer),
+      is_store_checked_(std::move(is_store_checked)),
+      task_(context, context.stats->copy_errors, [this] { Step(); }),
+      lag_bytes_(context.stats->copy_lag_bytes),
+      lag_segments_(context.stats->copy_lag_segments) {}
+
+bool SegmentUploader::IsCopying() const {
+  const TopicConfig& config = *context_.partition.config;
+  return config.remote_storage && !config.remote_copy_disable;
+}
+
+Offset SegmentUploader::StableEnd() const {
+  return producers_.EndFor(
+      Mutated(Mutation::kUploadsUnstable) ? Isolation::kReadUncommitted : Isolation::kReadCommitted,
+      context_.partition.offsets.high_watermark());
+}
+
+std::optional<RetentionStep> SegmentUploader::DecideLocalRetention(LocalSegments local) const {
+  return DecideRetention(local, context_.state()->local_start, StableEnd(),
+                         LocalRetentionOf(*context_.partition.config),
+                         context_.partition.shard.clock().WallMs());
+}
+
+void SegmentUploader::RollIfDue() {
+  if (!IsCopying()) return;
+  const std::vector<SegmentInfo> local = context_.log().Segments();
+  const std::optional<RetentionStep> step = DecideLocalRetention(local);
+  const Millis age(context_.partition.shard.clock().WallMs() - local.back().created_ms);
+  if ((step && step->roll) || age >= context_.settings().roll_after) writer_.RollActiveSegment();
+}
+
+void SegmentUploader::MeasureLag() {
+  int64_t bytes = 0;
+  int64_t count = 0;
+  for (const SegmentInfo& segment : context_.log().Segments()) {
+    if (!IsCopying() || !segment.sealed || segment.next_offset <= context_.state()->end) continue;
+    bytes += segment.size_bytes;
+    ++count;
+  }
+  lag_bytes_.Set(bytes);
+  lag_segments_.Set(count);
+}
+
+// The commit of a proposed state causes the next step.
+void SegmentUploader::Step() {
+  if (!IsCopying()) return task_.OnIdle();
+  if (!is_store_checked_() || writer_.HasUncommittedStart()) return;
+  const TierState& state = *context_.state();
+  const std::vector<SegmentInfo> local = context_.log().Segments();
+  if (const std::optional<RetentionStep> step = DecideLocalRetention(local)) {
+    const Offset limit = AfterLocalDeletion(state, local, step->start).local_start;
+    if (limit > state.local_start) return Verify(limit);
+  }
+  const SegmentInfo* const next = NextUpload(local, state, StableEnd(), *context_.partition.config,
+                                             context_.partition.shard.clock().WallMs());
+  if (next == nullptr || !Upload(*next)) task_.OnIdle();
+}
+
+// Returns false if the segment is not durable on this replica yet.
+bool SegmentUploader::Upload(const SegmentInfo& segment) {
+  const std::vector<storage::SealedSegment> sealed = context_.log().SealedSegments();
+  const auto found = std::ranges::find(sealed, segment.base_index,
+                                       [](const auto& one) { return one.header.base_index; });
+  if (found == sealed.end()) return false;
+  storage::SegmentUpload upload{*found,
+                                segment.modified_ms,
+                                context_.log().terms(),
+                                {},
+                                context_.state()->generation,
+                                context_.state()->end_position,
+                                context_.settings().block_bytes};
+  task_.Begin();
+  context_.stats->copy_requests.Add();
+  context_.Run(
+      RemoteStorage::Lane::kWrite, lifetime_,
+      [upload = std::move(upload), transactions = producers_.transactions(),
+       has_failed = task_.has_failed()](
+          const storage::PartitionObjects& objects) mutable -> absl::StatusOr<RemoteSegment> {
+        // During an outage, the retries must not read whole segments.
+        if (has_failed) RETURN_IF_ERROR(objects.ListMarkers().status());
+        upload.aborted =
+            transactions.AbortedIn(upload.segment.header.base_offset, upload.segment.end.offset);
+        return storage::UploadSegment(objects, std::move(upload));
+      },
+      [this, end = segment.next_offset](const absl::StatusOr<RemoteSegment>& uploaded) {
+        // The file of a segment that retention has deleted meanwhile is not damaged.
+        if (end <= context_.log().local_start_offset()) {
+          task_.End(absl::OkStatus(), "");
+        } else {
+          OnUploaded(uploaded);
+        }
+      });
+  return true;
+}
+
+void SegmentUploader::OnUploaded(const absl::StatusOr<RemoteSegment>& segment) {
+  absl::Status status = context_.partition.replica.log().ReadFailed(segment.status());
+  if (segment.ok()) {
+    context_.stats->copy_bytes.Add(static_cast<uint64_t>(segment->segment_bytes));
+    std::optional<TierState> next =
+        AfterUpload(*writer_.LatestTier(), *segment, context_.log().terms());
+    if (next) status = writer_.ProposeTier(*std::move(next));
+  }
+  task_.End(status, "upload a segment");
+}
+
+void SegmentUploader::Verify(Offset limit) {
+  task_.Begin();
+  const storage::TierStatePtr state = context_.state();
+  context_.Run(
+      RemoteStorage::Lane::kRead, lifetime_,
+      [state, keys = context_.settings().page_keys](const storage::PartitionObjects& objects) {
+        return objects.ListSegments(*state, state->local_start, keys);
+      },
+      [this, state, limit](const absl::StatusOr<std::vector<RemoteSegment>>& listed) {
+        task_.End(listed.ok() ? DeleteVerified(*state, *listed, limit) : listed.status(),
+                  "delete local segments");
+      });
+}
+
+absl::Status SegmentUploader::DeleteVerified(const TierState& listed_state,
+                                             const std::vector<RemoteSegment>& listed,
+                                             Offset limit) {
+  const TierState state = *writer_.LatestTier();
+  if (state.mode != TierState::Mode::kOn || state.local_start != listed_state.local_start) {
+    return absl::OkStatus();
+  }
+  const std::vector<SegmentInfo> local = context_.log().Segments();
+  const Offset covered = Mutated(Mutation::kLocalDeletionUnverified)
+                             ? limit
+                             : std::min(limit, CoveredUntil(listed, state.local_start));
+  if (covered == state.local_start) {
+    RETURN_IF_ERROR(writer_.ProposeTier(WithoutLocalUploads(state, local)));
+    return storage::StoreError(absl::StrCat("the object with offset ", covered.value(),
+                                            " is missing or truncated, and is uploaded again"));
+  }
+  TierState next = AfterLocalDeletion(state, local, covered);
+  if (next.local_start == state.local_start) {
+    // A compacted segment of this replica can span several objects.
+    next.local_start = covered;
+    next.remote_time_ms = AfterLocalDeletion(state, local, limit).remote_time_ms;
+  }
+  LogInfo("{}: deleting the local segments below offset {}, which are in the object store",
+          context_.partition.identity.name(), next.local_start.value());
+  return writer_.ProposeTier(std::move(next));
+}
+
+}  // namespace garam

@@ -1,0 +1,53 @@
+// Uploads a leader's sealed segments, and deletes the local ones that exceed the local retention.
+// It deletes only segments whose upload is committed, and that a new listing shows.
+//
+// Threads:   the partition's shard.
+// Ownership: it exists for one term in which this replica leads and tiering is on.
+// Errors:    a failure is logged, counted and retried.
+#pragma once
+
+#include <functional>
+#include <vector>
+
+#include "broker/partition/partition_writer.h"
+#include "broker/partition/producer_keeper.h"
+#include "broker/partition/tiering/tier_context.h"
+#include "broker/partition/tiering/tier_decisions.h"
+
+namespace garam {
+
+class SegmentUploader {
+ public:
+  // No upload begins until `is_store_checked` returns true.
+  SegmentUploader(const TierContext& context, const ProducerKeeper& producers,
+                  PartitionWriter& writer, std::function<bool()> is_store_checked);
+
+  // Looks for work no later than `when`.
+  void StepAt(MonoTime when) { task_.StepAt(when); }
+  // Rolls the active segment if it is old or exceeds the local retention, so that it is uploaded.
+  void RollIfDue();
+  // Sets the gauges of the segments that wait for their upload.
+  void MeasureLag();
+
+ private:
+  bool IsCopying() const;
+  Offset StableEnd() const;
+  std::optional<RetentionStep> DecideLocalRetention(LocalSegments local) const;
+  void Step();
+  bool Upload(const storage::SegmentInfo& segment);
+  void OnUploaded(const absl::StatusOr<storage::RemoteSegment>& segment);
+  void Verify(Offset limit);
+  absl::Status DeleteVerified(const storage::TierState& listed_state,
+                              const std::vector<storage::RemoteSegment>& listed, Offset limit);
+
+  const TierContext& context_;
+  const ProducerKeeper& producers_;
+  PartitionWriter& writer_;
+  const std::function<bool()> is_store_checked_;
+  TierTask task_;
+  GaugePart lag_bytes_;
+  GaugePart lag_segments_;
+  Lifetime lifetime_;
+};
+
+}  // namespace garam

@@ -1,0 +1,151 @@
+#include "broker/partition/tiering/tier_decisions.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "common/mutation.h"
+#include "common/saturated.h"
+#include "storage/remote/partition_objects.h"
+
+namespace garam {
+namespace {
+
+using storage::SegmentInfo;
+using storage::TierState;
+
+// A partition whose state was lost gets a higher generation because its term is higher.
+constexpr int64_t kGenerationsPerTerm = 1000;
+
+int64_t RetentionTimeOf(const SegmentInfo& segment) {
+  return segment.max_timestamp_ms >= 0 ? segment.max_timestamp_ms : segment.modified_ms;
+}
+
+bool HasRecordsIn(const SegmentInfo& segment, Offset from, Offset end) {
+  return std::max(segment.base_offset, from) < std::min(segment.next_offset, end);
+}
+
+// The bytes of the local segments that are uploaded.
+int64_t UploadedLocalBytes(const TierState& state, LocalSegments local) {
+  int64_t bytes = 0;
+  for (const SegmentInfo& segment : local) {
+    if (HasRecordsIn(segment, state.local_start, state.end)) bytes += segment.size_bytes;
+  }
+  return bytes;
+}
+
+}  // namespace
+
+RetentionLimits LocalRetentionOf(const TopicConfig& config) {
+  constexpr int64_t kAsTotal = -2;
+  return {config.local_retention_ms == kAsTotal ? config.retention_ms : config.local_retention_ms,
+          config.local_retention_bytes == kAsTotal ? config.retention_bytes
+                                                   : config.local_retention_bytes};
+}
+
+TierState EnabledState(const TierState* previous, uint64_t store_id, Term term, Offset start) {
+  TierState state{.mode = TierState::Mode::kOn,
+                  .store_id = store_id,
+                  .generation = term.value() * kGenerationsPerTerm};
+  if (previous != nullptr) state.generation = std::max(state.generation, previous->generation + 1);
+  if (Mutated(Mutation::kGenerationReused)) state.generation = 0;
+  state.AdvanceStart(start);
+  return state;
+}
+
+const SegmentInfo* NextUpload(LocalSegments local, const TierState& state, Offset stable_end,
+                              const TopicConfig& config, int64_t now_ms) {
+  const auto next = std::ranges::upper_bound(local, state.end, {}, &SegmentInfo::next_offset);
+  if (next == local.end() || !next->sealed || next->next_offset > stable_end) return nullptr;
+  const RetentionLimits retention = LocalRetentionOf(config);
+  const int64_t lag_ms = config.remote_copy_lag_ms < 0 ? retention.ms : config.remote_copy_lag_ms;
+  const int64_t lag_bytes =
+      config.remote_copy_lag_bytes < 0 ? retention.bytes : config.remote_copy_lag_bytes;
+  int64_t later_bytes = 0;
+  for (auto later = next + 1; later != local.end(); ++later) later_bytes += later->size_bytes;
+  const int64_t age_ms = std::max<int64_t>(0, SaturatedSum(now_ms, -RetentionTimeOf(*next)));
+  const bool is_due = (lag_ms >= 0 && age_ms >= lag_ms) ||
+                      (lag_bytes >= 0 && later_bytes >= lag_bytes) || (lag_ms < 0 && lag_bytes < 0);
+  return is_due ? &*next : nullptr;
+}
+
+std::optional<TierState> AfterUpload(TierState state, const storage::RemoteSegment& segment,
+                                     const TermRows& terms) {
+  if (state.mode != TierState::Mode::kOn || state.generation != segment.generation ||
+      state.end_position != segment.position || segment.base > state.end ||
+      segment.end <= state.end) {
+    return std::nullopt;
+  }
+  const std::vector<TermRow>& rows = terms.rows();
+  for (size_t i = 0; i < rows.size() && rows[i].first_offset < segment.end; ++i) {
+    const Offset begin = std::max(rows[i].first_offset, state.end);
+    const bool has_records = i + 1 == rows.size() || rows[i + 1].first_offset > begin;
+    const bool is_new =
+        state.epochs.rows().empty() || state.epochs.rows().back().term < rows[i].term;
+    if (has_records && is_new) state.epochs.Append(rows[i].term, rows[i].first_index, begin);
+  }
+  state.end = segment.end;
+  state.end_position = segment.end_position();
+  return state;
+}
+
+Offset CoveredUntil(const std::vector<storage::RemoteSegment>& listed, Offset from) {
+  while (const storage::RemoteSegment* segment = storage::FindSegment(listed, from)) {
+    from = segment->end;
+  }
+  return from;
+}
+
+TierState AfterLocalDeletion(TierState state, LocalSegments local, Offset limit) {
+  for (const SegmentInfo& segment : local) {
+    if (!segment.sealed || segment.next_offset > std::min(limit, state.end)) break;
+    if (segment.next_offset <= state.local_start) continue;
+    state.local_start = segment.next_offset;
+    state.remote_time_ms = std::max(state.remote_time_ms, RetentionTimeOf(segment));
+  }
+  return state;
+}
+
+TierState WithoutLocalUploads(TierState state, LocalSegments local) {
+  state.end_position = std::max<int64_t>(0, state.end_position - UploadedLocalBytes(state, local));
+  state.end = state.local_start;
+  return state;
+}
+
+std::vector<SegmentInfo> RemoteOnlySegments(const TierState& state,
+                                            std::span<const storage::RemoteSegment> listed,
+                                            LocalSegments local) {
+  std::vector<SegmentInfo> segments;
+  Offset next = state.start;
+  const auto add = [&](Offset end, int64_t bytes, int64_t time_ms) {
+    SegmentInfo& segment = segments.emplace_back();
+    segment.base_offset = std::exchange(next, end);
+    segment.next_offset = end;
+    segment.size_bytes = std::max<int64_t>(0, bytes);
+    segment.modified_ms = time_ms;
+    segment.sealed = true;
+  };
+  const int64_t local_position = state.end_position - UploadedLocalBytes(state, local);
+  // The size of the first element does not affect whether it is deleted.
+  int64_t position = listed.empty() ? local_position : listed.front().position;
+  for (const storage::RemoteSegment& segment : listed) {
+    if (segment.end > state.local_start) break;
+    if (segment.end <= next) continue;
+    add(segment.end, segment.end_position() - position, segment.time_ms);
+    position = segment.end_position();
+  }
+  if (next < state.local_start)
+    add(state.local_start, local_position - position, state.remote_time_ms);
+  return segments;
+}
+
+TermRows AllEpochs(const TierState& state, const TermRows& local) {
+  TermRows all = state.epochs;
+  for (const TermRow& row : local.rows()) {
+    if (all.rows().empty() || all.rows().back().term < row.term) {
+      all.Append(row.term, row.first_index, row.first_offset);
+    }
+  }
+  return all;
+}
+
+}  // namespace garam

@@ -1,0 +1,160 @@
+#include "broker/partition/tiering/tier_leader.h"
+
+#include "broker/partition/tiering/tier_decisions.h"
+#include "common/logging.h"
+#include "coordinator/metadata/image/tiered_topics.h"
+
+namespace garam {
+namespace {
+
+// While the partition is active, its leader looks for sealed segments this often.
+constexpr Duration kTierPollInterval = Millis(200);
+
+}  // namespace
+
+TierLeader::TierLeader(const TierContext& context, const ProducerKeeper& producers,
+                       PartitionWriter& writer)
+    : context_(context),
+      producers_(producers),
+      writer_(writer),
+      task_(context, context.stats->delete_errors, [this] { Step(); }),
+      size_bytes_(context.stats->size_bytes),
+      poll_(context.executor(), [this] { StepAll(context_.now()); }) {}
+
+void TierLeader::OnProgress() {
+  if (state_ != context_.state()) return FollowState();
+  if (!poll_.set()) poll_.ArmNoLaterThan(context_.now() + kTierPollInterval);
+}
+
+void TierLeader::FollowState() {
+  const storage::TierStatePtr before = std::exchange(state_, context_.state());
+  if (before == nullptr || before->mode != mode() || before->generation != state_->generation) {
+    uploader_.reset();
+    cleaner_.reset();
+    oldest_.reset();
+    listed_start_.reset();
+    if (mode() != Mode::kOff)
+      cleaner_.emplace(context_, writer_, [this] { StepAll(context_.now()); });
+    if (mode() == Mode::kOn) {
+      uploader_.emplace(context_, producers_, writer_,
+                        [this] { return cleaner_->is_store_checked(); });
+    }
+  }
+  StepAll(context_.now());
+}
+
+void TierLeader::StepAll(MonoTime when) {
+  task_.StepAt(when);
+  if (cleaner_) cleaner_->StepAt(when);
+  if (uploader_) {
+    uploader_->StepAt(when);
+    uploader_->MeasureLag();
+  }
+  const bool has_remote = mode() == Mode::kOn && oldest_ && state_->start < state_->end;
+  size_bytes_.Set(has_remote ? state_->end_position - oldest_->position : 0);
+}
+
+// The commit of a proposed state causes the next step.
+void TierLeader::Step() {
+  if (writer_.HasUncommittedStart()) return;
+  const bool is_enabled = context_.partition.config->remote_storage;
+  if (mode() == Mode::kOn) {
+    if (!is_enabled && !is_retention_due_) return ConfirmDisabling();
+    const bool is_outdated = listed_start_ != state_->start && state_->start < state_->end;
+    if (is_outdated || is_retention_due_) return ListOldest();
+  } else if (is_enabled && (mode() == Mode::kOff || cleaner_->has_swept())) {
+    return Enable();
+  } else if (mode() == Mode::kDeleting && cleaner_->is_done()) {
+    storage::TierState off = *state_;
+    off.mode = Mode::kOff;
+    task_.End(writer_.ProposeTier(std::move(off)), "finish disabling tiered storage");
+    return;
+  }
+  task_.OnIdle();
+}
+
+// Without a store, the state is still proposed, so that the cleaner reports the cause.
+void TierLeader::Enable() {
+  const uint64_t store_id = context_.remote->env().image()->remote_store_id();
+  if (store_id == 0) return task_.StepAt(context_.now() + kTierPollInterval);
+  task_.End(
+      writer_.ProposeTier(EnabledState(
+          state_.get(), store_id, context_.partition.replica.core().term(), writer_.LatestStart())),
+      "enable tiered storage");
+}
+
+// A broker can lead with a configuration from before tiering was enabled.
+void TierLeader::ConfirmDisabling() {
+  task_.Begin();
+  context_.remote->env().catch_up(
+      context_.partition.shard.id(), lifetime_.Guard([this](const absl::Status& caught_up) {
+        task_.End(caught_up.ok() ? Disable() : caught_up, "disable tiered storage");
+      }));
+}
+
+absl::Status TierLeader::Disable() {
+  const std::shared_ptr<const TopicImage> topic =
+      context_.remote->env().image()->FindTopic(context_.partition.identity.topic_id);
+  storage::TierState state = *writer_.LatestTier();
+  if (topic == nullptr || IsTiered(topic->configs) || state.mode != Mode::kOn) {
+    return absl::OkStatus();
+  }
+  // A recovery of the metadata can lose the change that enabled tiering.
+  if (state.has_remote_only() && !DeletesOnDisable(topic->configs)) {
+    return storage::StoreError(
+        "some records are only in the object store; set remote.storage.enable=true to keep them, "
+        "or remote.log.delete.on.disable=true to delete them");
+  }
+  LogInfo("{}: disabling tiered storage; the log starts at offset {}",
+          context_.partition.identity.name(), state.local_start.value());
+  state.AdvanceStart(state.local_start);
+  state.mode = Mode::kDeleting;
+  return writer_.ProposeTier(std::move(state));
+}
+
+std::vector<storage::SegmentInfo> TierLeader::RemoteOnly(
+    std::span<const storage::RemoteSegment> listed) const {
+  return RemoteOnlySegments(*state_, listed, context_.log().Segments());
+}
+
+// Without a listing, the retention can delete the remote segments only together.
+void TierLeader::ApplyRetention() {
+  if (mode() != Mode::kOn) return writer_.ApplyRetention({});
+  const bool knows_oldest = oldest_ && listed_start_ == state_->start;
+  const std::vector<storage::SegmentInfo> remote =
+      RemoteOnly(knows_oldest ? std::span(&*oldest_, 1) : std::span<storage::RemoteSegment>());
+  writer_.ApplyRetention(remote);
+  // If the first segment has expired, the next listing shows how many follow it.
+  is_retention_due_ = state_->has_remote_only() && (!knows_oldest || writer_.HasUncommittedStart());
+  uploader_->RollIfDue();
+  StepAll(context_.now());
+}
+
+void TierLeader::ListOldest() {
+  task_.Begin();
+  const size_t keys = std::exchange(is_retention_due_, false) ? context_.settings().page_keys : 0;
+  context_.Run(
+      RemoteStorage::Lane::kRead, lifetime_,
+      [state = state_, keys](const storage::PartitionObjects& objects) {
+        return objects.ListSegments(*state, state->start, std::max<size_t>(keys, 2));
+      },
+      [this, state = state_,
+       keys](const absl::StatusOr<std::vector<storage::RemoteSegment>>& listed) {
+        if (!task_.End(listed.status(), "list remote segments")) return;
+        if (mode() != Mode::kOn || state->generation != state_->generation) return;
+        OnOldestListed(state->start, *listed);
+        if (keys == 0) return;
+        writer_.ApplyRetention(RemoteOnly(*listed));
+        // The next page may have expired too.
+        is_retention_due_ = !listed->empty() && writer_.LatestStart() == listed->back().end &&
+                            listed->back().end < state_->local_start;
+      });
+}
+
+void TierLeader::OnOldestListed(Offset start, std::span<const storage::RemoteSegment> listed) {
+  listed_start_ = start;
+  oldest_ = listed.empty() ? std::nullopt : std::optional(listed.front());
+  StepAll(context_.now());
+}
+
+}  // namespace garam

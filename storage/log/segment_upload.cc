@@ -1,0 +1,132 @@
+#include "storage/log/segment_upload.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "common/crc32c.h"
+#include "common/records/record_batch.h"
+#include "common/status.h"
+#include "storage/log/frame_scanner.h"
+#include "storage/log/segment.h"
+#include "storage/log/segment_check.h"
+
+namespace garam::storage {
+namespace {
+
+// Collects the frames of a segment into blocks. A block ends after a batch, except for the last
+// one, which also has the frames after the segment's last batch.
+class BlockBuilder {
+ public:
+  BlockBuilder(const SealedSegment& segment, size_t block_bytes)
+      : end_(segment.end.offset),
+        block_bytes_(block_bytes),
+        blocks_{{.base = segment.header.base_offset, .end = segment.header.base_offset}} {}
+
+  void Add(std::string_view bytes) {
+    blocks_.back().size += static_cast<uint32_t>(bytes.size());
+    blocks_.back().checksum = Crc32c(bytes, blocks_.back().checksum);
+  }
+
+  void Add(const Frame& frame) {
+    Add(frame.view());
+    if (!frame.batch) return;
+    const RecordBatchView batch(frame.at);
+    BlockInfo& block = blocks_.back();
+    if (block.end == block.base) block.first_timestamp_ms = batch.base_timestamp_ms();
+    block.end = batch.next_offset();
+    if (batch.record_count() > 0) {
+      block.max_timestamp_ms = std::max(block.max_timestamp_ms, batch.max_timestamp_ms());
+    }
+    if (block.size < block_bytes_ || block.end == end_) return;
+    blocks_.push_back(
+        {.position = block.position + block.size, .base = block.end, .end = block.end});
+  }
+
+  std::vector<BlockInfo> Take() { return std::move(blocks_); }
+
+ private:
+  const Offset end_;
+  const size_t block_bytes_;
+  std::vector<BlockInfo> blocks_;
+};
+
+// Reads each block again, and checks that it has not changed since it was verified.
+class SegmentBody final : public ObjectBody {
+ public:
+  SegmentBody(File& file, std::string path, std::vector<BlockInfo> blocks, Bytes trailer)
+      : file_(file),
+        path_(std::move(path)),
+        blocks_(std::move(blocks)),
+        trailer_(std::move(trailer)) {}
+
+  int64_t size() const override {
+    return blocks_.back().position + blocks_.back().size + static_cast<int64_t>(trailer_.size());
+  }
+  size_t piece_count() const override { return blocks_.size() + 1; }
+
+  absl::StatusOr<Bytes> Piece(size_t index) override {
+    if (index == blocks_.size()) return trailer_;
+    const BlockInfo& block = blocks_[index];
+    MutableBuffer buffer(block.size);
+    ASSIGN_OR_RETURN(const size_t count,
+                     ReadAt(file_, IoMode::kWait, block.position, buffer.data(), block.size));
+    Bytes bytes = buffer.View(0, count);
+    if (count == block.size && Crc32c(bytes.view()) == block.checksum) return bytes;
+    return MakeError(Errc::kCorruptRecord,
+                     fmt::format("{} is damaged at or after byte {}", path_, block.position));
+  }
+
+ private:
+  File& file_;
+  const std::string path_;
+  const std::vector<BlockInfo> blocks_;
+  const Bytes trailer_;
+};
+
+absl::StatusOr<std::vector<BlockInfo>> ScanBlocks(File& file, const SegmentUpload& upload) {
+  const SealedSegment& segment = upload.segment;
+  const SegmentFooter footer{segment.end.index - 1,
+                             segment.last_term,
+                             segment.end.offset,
+                             segment.end.checksum,
+                             segment.compacted,
+                             segment.end.max_timestamp_ms,
+                             segment.end.max_timestamp_offset};
+  BlockBuilder builder(segment, upload.block_bytes);
+  builder.Add(EncodeHeader(segment.header).view());
+  RETURN_IF_ERROR(CheckSegment(file, {segment.header, footer, segment.size_bytes}, upload.terms,
+                               [&builder](const Frame& frame) { builder.Add(frame); }));
+  builder.Add(EncodeFooter(footer).view());
+  return builder.Take();
+}
+
+}  // namespace
+
+absl::StatusOr<RemoteSegment> UploadSegment(const PartitionObjects& objects, SegmentUpload upload) {
+  const SealedSegment& local = upload.segment;
+  ASSIGN_OR_RETURN(const std::shared_ptr<File> file, local.file->Get());
+  Trailer trailer{.blocks = {}, .aborted = std::move(upload.aborted)};
+  ASSIGN_OR_RETURN(trailer.blocks, ScanBlocks(*file, upload));
+  const Bytes trailer_bytes = Bytes::Take(EncodeTrailer(trailer));
+  const bool has_timestamps = local.end.max_timestamp_ms >= 0;
+  const RemoteSegment segment{
+      .end = local.end.offset,
+      .base = local.header.base_offset,
+      .epoch = upload.terms.TermOfOffset(local.end.offset - 1),
+      .generation = upload.generation,
+      .position = upload.position,
+      .segment_bytes = local.size_bytes,
+      .trailer_bytes = static_cast<int64_t>(trailer_bytes.size()),
+      .has_timestamps = has_timestamps,
+      .time_ms = has_timestamps ? local.end.max_timestamp_ms : upload.modified_ms,
+      .checksum = Crc32c(trailer_bytes.view())};
+  SegmentBody body(*file, local.file->path(), std::move(trailer.blocks), trailer_bytes);
+  RETURN_IF_ERROR(objects.Put(NameOf(segment), body));
+  RETURN_IF_ERROR(objects.GetTrailer(segment).status());
+  return segment;
+}
+
+}  // namespace garam::storage

@@ -1,0 +1,63 @@
+// The keys of a tiered partition's objects (docs/disk-format.md#objects). A key describes its
+// segment, so a listing of the partition's prefix is its catalog, in the order of the offsets.
+//
+// Threads: any; values and pure functions.
+#pragma once
+
+#include <compare>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "common/ids.h"
+#include "common/uuid.h"
+
+namespace garam::storage {
+
+// Each prefix ends with a slash.
+std::string ClusterPrefix(uint64_t store_id);
+std::string TopicPrefix(uint64_t store_id, const TopicId& topic);
+std::string PartitionPrefix(uint64_t store_id, const TopicId& topic, int32_t partition);
+
+// A sealed segment and its trailer in one object. Objects with the same name have the same bytes.
+struct RemoteSegment {
+  int64_t end_position() const { return position + segment_bytes; }
+  int64_t object_bytes() const { return segment_bytes + trailer_bytes; }
+
+  Offset end{};
+  Offset base{};
+  Term epoch{};  // Of the record at end - 1.
+  int64_t generation = 0;
+  int64_t position = 0;  // The bytes of the generation's earlier segments.
+  int64_t segment_bytes = 0;
+  int64_t trailer_bytes = 0;
+  bool has_timestamps = false;
+  int64_t time_ms = 0;    // The largest timestamp, or else the time of the last append.
+  uint32_t checksum = 0;  // Of the trailer, which has the checksums of the segment.
+
+  friend auto operator<=>(const RemoteSegment&, const RemoteSegment&) = default;
+};
+
+// A name is a key without the partition's prefix.
+std::string NameOf(const RemoteSegment& segment);
+std::optional<RemoteSegment> ParseSegmentName(std::string_view name);
+// The names that are greater than this one are those of the segments that end above `offset`.
+std::string NameAfter(Offset offset);
+
+// An empty object that publishes a committed log start offset. The greatest one is in effect.
+struct StartMarker {
+  int64_t generation = 0;
+  Term term{};  // Of the leader that has stored it.
+  Offset start{};
+
+  friend auto operator<=>(const StartMarker&, const StartMarker&) = default;
+};
+
+// The markers sort after the segments.
+inline constexpr char kStartMarkerPrefix[] = "start-";
+
+std::string NameOf(const StartMarker& marker);
+std::optional<StartMarker> ParseMarkerName(std::string_view name);
+
+}  // namespace garam::storage
