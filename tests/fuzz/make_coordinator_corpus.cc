@@ -163,6 +163,7 @@ std::vector<ControllerRequest> CorpusRequests(const Cluster& cluster) {
                                .ops = {{"producer_byte_rate", 1000.0}, {"request_percentage"}}}}},
       UpdateFeatures{.updates = {{"group.version", 0, FeatureUpdateKind::kSafeDowngrade}}},
       AllocateProducerIds{1000},
+      ForgetTieredTopic{TopicId::FromRaw("0123456789abcdef")},
       DescribeQuorum{},
       FenceBrokers{.brokers = {{NodeId(2), Incarnation(2)}, {NodeId(3), Incarnation(3)}},
                    .successor = NodeId(1),

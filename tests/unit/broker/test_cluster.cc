@@ -21,6 +21,8 @@ struct TestCluster::Node {
   NodeId id;
   FakeExecutor executor;
   FakeBlockingPool pool;
+  FakeBlockingPool store_pool;
+  std::unique_ptr<storage::FakeObjectStore> store;
   SeededRandom random;
   storage::FakeFileSystem files;
   storage::FakeKvStore kv;
@@ -31,6 +33,7 @@ struct TestCluster::Node {
   int boots = 1;
   int starts = 0;
   MonoTime stalled_until{};
+  MonoTime store_stalled_until{};
 };
 
 TestCluster::TestCluster(int nodes, uint64_t seed) {
@@ -58,6 +61,8 @@ storage::FakeKvStore& TestCluster::rows(NodeId node) { return at(node).kv; }
 size_t TestCluster::WaitingJobs(NodeId node) { return at(node).pool.pending(); }
 
 void TestCluster::LoseRows(NodeId node) { at(node).kv.Wipe(); }
+
+void TestCluster::StallStore(NodeId node, MonoTime until) { at(node).store_stalled_until = until; }
 
 void TestCluster::StallDisk(NodeId node, MonoTime until) { at(node).stalled_until = until; }
 
@@ -141,6 +146,11 @@ void TestCluster::Start(NodeId id) {
                       absl::StrCat("boot-", node.boots),
                       [&node] { node.ready = true; },
                       [](absl::Status reason) { FAIL() << reason; }};
+  if (config.tiering.enabled) {
+    node.store = std::make_unique<storage::FakeObjectStore>(bucket_);
+    env.object_store = node.store.get();
+    env.remote_read_pool = env.remote_write_pool = &node.store_pool;
+  }
   ++node.starts;
   node.planes = std::make_unique<sim::Planes>(
       sim::Planes::Env{*this, id, [this](NodeId other) -> BrokerCore& { return core(other); },
@@ -168,7 +178,9 @@ void TestCluster::Kill(NodeId id) {
   Node& node = at(id);
   node.executor.Drop();
   node.pool.Drop();
+  node.store_pool.Drop();
   node.core.reset();
+  node.executor.Drop();  // A freed block may have granted memory to a download.
   node.folder.reset();
   node.files.KillProcess();
   node.kv.KillProcess();
@@ -187,7 +199,9 @@ void TestCluster::PowerLoss(NodeId id) {
 void TestCluster::LosePower(Node& node) {
   node.executor.Drop();
   node.pool.Drop();
+  node.store_pool.Drop();
   node.core.reset();
+  node.executor.Drop();  // A freed block may have granted memory to a download.
   node.folder.reset();
   node.files.Crash();
   node.kv.Crash();
@@ -201,6 +215,7 @@ TestCluster::Stepped TestCluster::Step() {
     const bool stalled = clock_.Mono() < node.stalled_until;
     if (node.executor.RunOne()) return Stepped::kTask;
     if (!stalled && node.pool.RunOne()) return Stepped::kJob;
+    if (clock_.Mono() >= node.store_stalled_until && node.store_pool.RunOne()) return Stepped::kJob;
   }
   clock_.Advance(Millis(1));
   return Stepped::kClock;

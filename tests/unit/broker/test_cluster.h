@@ -14,6 +14,7 @@
 #include "common/testing/fake_executor.h"
 #include "storage/testing/fake_file_system.h"
 #include "storage/testing/fake_kv_store.h"
+#include "storage/testing/fake_object_store.h"
 #include "tests/sim/world/planes.h"
 
 namespace garam {
@@ -43,6 +44,10 @@ class TestCluster : private sim::Links {
   void LoseRows(NodeId node);
   // No job of the node's disk ends until the clock is there.
   void StallDisk(NodeId node, MonoTime until);
+  // The same for its requests to the object store.
+  void StallStore(NodeId node, MonoTime until);
+  // The object store of the nodes whose configuration enables tiering.
+  storage::FakeObjectStore::Bucket& bucket() { return bucket_; }
 
   BrokerCore& core(NodeId node);
   storage::FakeFileSystem& files(NodeId node);
@@ -104,6 +109,7 @@ class TestCluster : private sim::Links {
   void TellStreams(NodeId node, bool open);
 
   FakeClock clock_;
+  storage::FakeObjectStore::Bucket bucket_;
   std::vector<std::unique_ptr<Node>> nodes_;
   size_t turn_ = 0;
 };

@@ -114,10 +114,6 @@ TEST_F(ConfigLoadTest, ReplicasAreSelectedByRackOrNotAtAll) {
   EXPECT_THAT(Load()->notes, ElementsAre(HasSubstr("org.example.Nearest is not available")));
 }
 
-TEST_F(ConfigLoadTest, ATopicDefaultThatIsNotAvailableIsRefused) {
-  EXPECT_THAT(Refusal("log.local.retention.ms=5"), HasSubstr("tiered storage is not available"));
-}
-
 TEST_F(ConfigLoadTest, AnAuthorizerIsNotSilentlyIgnored) {
   EXPECT_THAT(Refusal("authorizer.class.name=org.example.Strict"),
               HasSubstr("Garam does not run Java classes"));

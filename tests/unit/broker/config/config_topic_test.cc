@@ -1,5 +1,6 @@
 #include "broker/config/topic_config_parse.h"
 
+#include "broker/config/tiered_topic_check.h"
 #include "tests/unit/broker/config/config_fixture.h"
 
 namespace garam {
@@ -94,11 +95,28 @@ TEST(ConfigTopicTest, ValuesOutOfRangeOrTypeAreRefusedInKafkasWords) {
             "or false");
 }
 
-TEST(ConfigTopicTest, WhatCannotBeDoneIsRefusedWithItsReason) {
-  EXPECT_EQ(Refusal({{"remote.storage.enable", "true"}}),
-            "Invalid value true for configuration remote.storage.enable: tiered storage is not "
-            "available");
-  Parse({{"remote.storage.enable", "false"}});
+TEST(ConfigTopicTest, ATieredTopicFollowsKafkasRules) {
+  const auto check = [](Settings given, bool is_enabled = true) {
+    given.emplace("remote.storage.enable", "true");
+    return std::string(CheckTieredTopic(Parse(given).config, {.enabled = is_enabled}).message());
+  };
+  using ::testing::StartsWith;
+  EXPECT_EQ(check({{"local.retention.ms", "20"}}), "");
+  EXPECT_EQ(check({{"remote.storage.enable", "false"}, {"local.retention.ms", "-1"}}, false), "");
+  EXPECT_THAT(check({}, false), StartsWith("Tiered Storage functionality is disabled"));
+  EXPECT_THAT(check({{"cleanup.policy", "compact,delete"}}),
+              StartsWith("Remote log storage only supports topics with cleanup.policy=delete"));
+  EXPECT_EQ(check({{"retention.ms", "10"}, {"local.retention.ms", "20"}}),
+            "Invalid value 20 for configuration local.retention.ms: Value must not be more than "
+            "retention.ms property value: 10");
+  EXPECT_EQ(check({{"retention.bytes", "10"}, {"local.retention.bytes", "-1"}}),
+            "Invalid value -1 for configuration local.retention.bytes: Value must not be -1 as "
+            "retention.bytes value is set as 10.");
+  EXPECT_THAT(check({{"local.retention.ms", "20"}, {"remote.copy.lag.ms", "21"}}),
+              StartsWith("Invalid value 21 for configuration remote.copy.lag.ms"));
+  EXPECT_THAT(check({{"remote.log.copy.disable", "true"}, {"local.retention.bytes", "5"}}),
+              StartsWith("When `remote.log.copy.disable` is set to true, the `local.retention.b"));
+  EXPECT_EQ(check({{"remote.log.copy.disable", "true"}}), "");
 }
 
 TEST(ConfigTopicTest, CompressionIsOfTheTopicOrTheProducer) {

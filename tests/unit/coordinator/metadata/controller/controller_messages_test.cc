@@ -74,6 +74,7 @@ TEST(ControllerMessagesTest, RequestsStayWhatTheyAre) {
                    true},
       CreatePartitions{{{"a", 5}, {"b", 3, {{{NodeId(1)}}}}}, true},
       AllocateProducerIds{1000},
+      ForgetTieredTopic{TopicId::FromRaw("0123456789abcdef")},
       AlterQuotas{{{{{"user", "u"}, {"client-id", std::nullopt}}, {{"k", 1.5}, {"l"}}}}, true},
       UpdateFeatures{{{"f", 1, FeatureUpdateKind::kSafeDowngrade}}, true},
       DescribeQuorum{}};

@@ -1,0 +1,104 @@
+#include "broker/partition/tiering/tier_decisions.h"
+
+#include <gtest/gtest.h>
+
+namespace garam {
+namespace {
+
+using storage::RemoteSegment;
+using storage::SegmentInfo;
+using storage::TierState;
+
+// Segment `n` has the offsets [10n, 10n + 10), 100 bytes and the timestamp 1000n.
+std::vector<SegmentInfo> LocalTens(int first, int last) {
+  std::vector<SegmentInfo> segments;
+  for (int64_t n = first; n <= last; ++n) {
+    SegmentInfo& segment = segments.emplace_back();
+    segment.base_offset = Offset(10 * n);
+    segment.next_offset = Offset(10 * n + 10);
+    segment.size_bytes = 100;
+    segment.max_timestamp_ms = 1000 * n;
+    segment.sealed = n < last;
+  }
+  return segments;
+}
+
+RemoteSegment RemoteTen(int64_t n) {
+  return {Offset(10 * n + 10), Offset(10 * n), Term(1), 0, 100 * n, 100, 1, true, 1000 * n, 0};
+}
+
+TierState TensState(int64_t local_start, int64_t end) {
+  return {.mode = TierState::Mode::kOn,
+          .local_start = Offset(local_start),
+          .end = Offset(end),
+          .end_position = 10 * end,
+          .remote_time_ms = 100 * local_start - 1000};
+}
+
+TEST(TierDecisionsTest, ASegmentWaitsForItsTransactionsAndForOneOfTheLags) {
+  const std::vector<SegmentInfo> local = LocalTens(0, 3);
+  const auto is_due = [&](int64_t stable_end, int64_t lag_ms, int64_t lag_bytes, int64_t now_ms) {
+    TopicConfig config;
+    config.local_retention_ms = 5000;
+    config.remote_copy_lag_ms = lag_ms;
+    config.remote_copy_lag_bytes = lag_bytes;
+    return NextUpload(local, TensState(0, 10), Offset(stable_end), config, now_ms) == &local[1];
+  };
+  EXPECT_FALSE(is_due(19, 0, -1, 0));
+  EXPECT_TRUE(is_due(20, 0, -1, 0)) << "a timestamp in the future must not delay it";
+  EXPECT_FALSE(is_due(40, 500, 201, 1499));
+  EXPECT_TRUE(is_due(40, 500, 201, 1500));
+  EXPECT_TRUE(is_due(40, 500, 200, 0));
+  EXPECT_FALSE(is_due(40, -1, -1, 5999));
+  EXPECT_TRUE(is_due(40, -1, -1, 6000));
+  EXPECT_EQ(NextUpload(local, TensState(0, 30), Offset(40), TopicConfig(), 0), nullptr);
+}
+
+TEST(TierDecisionsTest, AnUploadAddsTheEpochsThatHaveRecords) {
+  const TermRows terms({{Term(1), LogIndex(1), Offset(0)},
+                        {Term(2), LogIndex(9), Offset(14)},
+                        {Term(3), LogIndex(10), Offset(14)},
+                        {Term(4), LogIndex(20), Offset(20)}});
+  const std::optional<TierState> next = AfterUpload(TensState(0, 10), RemoteTen(1), terms);
+  ASSERT_TRUE(next.has_value());
+  EXPECT_EQ(next->end, Offset(20));
+  EXPECT_EQ(next->epochs,
+            TermRows({{Term(1), LogIndex(1), Offset(10)}, {Term(3), LogIndex(10), Offset(14)}}));
+  EXPECT_EQ(AfterUpload(*next, RemoteTen(1), terms), std::nullopt);
+  EXPECT_EQ(AfterUpload(*next, RemoteTen(3), terms), std::nullopt);
+}
+
+TEST(TierDecisionsTest, LocalSegmentsAreDeletedWholeAndOnlyOnceUploaded) {
+  EXPECT_EQ(AfterLocalDeletion(TensState(10, 30), LocalTens(1, 5), Offset(50)), TensState(30, 30));
+  EXPECT_EQ(AfterLocalDeletion(TensState(10, 30), LocalTens(1, 5), Offset(29)), TensState(20, 30));
+  EXPECT_EQ(WithoutLocalUploads(TensState(10, 30), LocalTens(0, 5)), TensState(10, 10));
+  EXPECT_EQ(CoveredUntil({RemoteTen(1), RemoteTen(2), RemoteTen(4)}, Offset(15)), Offset(30));
+}
+
+// A partial listing may delete less than the whole log would, but never more.
+TEST(TierDecisionsTest, TheRetentionEqualsThatOfALocalLog) {
+  const std::vector<SegmentInfo> local = LocalTens(5, 8);
+  const std::vector<RemoteSegment> all = {RemoteTen(0), RemoteTen(1), RemoteTen(2), RemoteTen(3),
+                                          RemoteTen(4), RemoteTen(5), RemoteTen(6)};
+  const auto start_with = [](const std::vector<SegmentInfo>& segments, RetentionLimits limits) {
+    const auto step = DecideRetention(segments, Offset(0), Offset(90), limits, 9000);
+    return step ? step->start.value() : 0;
+  };
+  for (size_t listed = 0; listed <= all.size(); ++listed) {
+    std::vector<SegmentInfo> segments =
+        RemoteOnlySegments(TensState(50, 70), std::span(all).first(listed), local);
+    segments.insert(segments.end(), local.begin(), local.end());
+    for (int64_t n = 0; n < 20; ++n) {
+      for (const RetentionLimits limits :
+           {RetentionLimits{500 * n, -1}, RetentionLimits{-1, 50 * n}}) {
+        const int64_t exact = start_with(LocalTens(0, 8), limits);
+        const int64_t expected =
+            exact >= 50 ? exact : std::min(exact, 10 * static_cast<int64_t>(listed));
+        EXPECT_EQ(start_with(segments, limits), expected) << listed << " listed, limit " << n;
+      }
+    }
+  }
+}
+
+}  // namespace
+}  // namespace garam

@@ -1,0 +1,299 @@
+// Tiered storage in whole brokers: uploads, reads, searches and deletions.
+#include "tests/unit/broker/tiered_cluster.h"
+
+namespace garam {
+namespace {
+
+TEST_F(TieredClusterTest, EveryReplicaServesTheRecordsThatAreOnlyRemote) {
+  Start();
+  Write(40);
+  AwaitLocalStart(28);
+  EXPECT_EQ(LogStart(), 0);
+  for (const NodeId node : {NodeId(1), NodeId(2), NodeId(3)}) {
+    ExpectRecords(0, 40, node);
+    EXPECT_LE(cluster_.SegmentsOf(node, "t").size(), 4U);
+  }
+  EXPECT_EQ(FetchFrom(5)->log_start_offset, Offset(0));
+}
+
+TEST_F(TieredClusterTest, TheSpecialOffsetsDescribeBothParts) {
+  Start();
+  EXPECT_EQ(OffsetIn(Find(SpecialOffset::kLatestTiered)), -1);
+  EXPECT_EQ(OffsetIn(Find(SpecialOffset::kEarliestPendingUpload)), -1);
+  Write(30);
+  RunFor(1000);
+  const int64_t uploaded = Segments().rbegin()->first.end.value();
+  EXPECT_EQ(uploaded, Leader()->replica().log().last_segment().base_offset.value());
+  EXPECT_EQ(OffsetIn(Find(SpecialOffset::kEarliest)), 0);
+  EXPECT_GT(OffsetIn(Find(SpecialOffset::kEarliestLocal)), 0);
+  EXPECT_LT(OffsetIn(Find(SpecialOffset::kEarliestLocal)), uploaded);
+  EXPECT_EQ(OffsetIn(Find(SpecialOffset::kLatestTiered)), uploaded - 1);
+  EXPECT_EQ(OffsetIn(Find(SpecialOffset::kEarliestPendingUpload)), uploaded);
+}
+
+TEST_F(TieredClusterTest, AFetchWithoutAWaitTimeStillGetsRemoteRecords) {
+  Start();
+  Write(20);
+  AwaitLocalStart(4);
+  EXPECT_FALSE(FetchFrom(0, /*wait_ms=*/0)->batches.empty());
+}
+
+TEST_F(TieredClusterTest, SearchesByTimeFindTheSameRecordsAsInALocalLog) {
+  const int64_t now = cluster_.clock().WallMs();
+  timestamp_of_ = [now](int64_t offset) {
+    return now + (offset == 13 ? 900 : offset * 7 % 45 + offset);
+  };
+  Start();
+  Write(40);
+  AwaitLocalStart(28);
+  for (const int64_t start : {0, 6, 14}) {
+    ASSERT_TRUE(cluster_.DeleteRecords("t", Offset(start)));
+    for (int64_t time = now; time < now + 90; time += 3) {
+      int64_t expected = start;
+      while (expected < 40 && timestamp_of_(expected) < time) ++expected;
+      EXPECT_EQ(OffsetIn(FindTime(time)), expected == 40 ? -1 : expected) << time - now;
+    }
+    int64_t latest = start;
+    for (int64_t offset = start; offset < 40; ++offset) {
+      if (timestamp_of_(offset) > timestamp_of_(latest)) latest = offset;
+    }
+    EXPECT_EQ(OffsetIn(Find(SpecialOffset::kMaxTimestamp)), latest);
+  }
+}
+
+TEST_F(TieredClusterTest, ASearchForALocalTimeDoesNotNeedTheStore) {
+  const int64_t now = cluster_.clock().WallMs();
+  timestamp_of_ = [now](int64_t offset) { return now + offset; };
+  Start();
+  Write(30);
+  AwaitLocalStart(16);
+  FailAll();
+  EXPECT_EQ(OffsetIn(FindTime(now + 29)), 29);
+  EXPECT_EQ(OffsetIn(Find(SpecialOffset::kMaxTimestamp)), 29);
+  EXPECT_THAT(FindTime(now), FailsWith(Errc::kStorage));
+}
+
+TEST_F(TieredClusterTest, TheEpochsOfRemoteRecordsAreKnown) {
+  Start();
+  Write(6);
+  const Term first = Leader()->confirmed_term();
+  cluster_.Kill(LeaderId());
+  Write(6);
+  cluster_.StartAll();
+  cluster_.Kill(LeaderId());
+  Write(30);
+  AwaitLocalStart(24);
+  EXPECT_EQ(*Leader()->EndOfEpoch(first, std::nullopt), (EpochEnd{first, Offset(6)}));
+  EXPECT_EQ(Find(SpecialOffset::kEarliest)->leader_epoch, first);
+}
+
+TEST_F(TieredClusterTest, ATransactionDelaysTheUploadAndItsAbortIsKeptInTheObject) {
+  Start();
+  BatchBuilder batch = BatchAt(0);
+  batch.more_attributes = 0x10;
+  batch.producer_id = 7;
+  batch.producer_epoch = 0;
+  batch.base_sequence = 0;
+  const auto deadline = cluster_.clock().Mono() + Millis(60'000);
+  ASSERT_THAT(Await<absl::StatusOr<ProduceResult>>([&](auto done) {
+                Leader()->ProduceInTransaction(Leader()->EnterTransaction({7, 0}, 0), batch.Build(),
+                                               Acks::kAll, deadline, done);
+              }),
+              IsOk());
+  Write(10);
+  RunFor(1000);
+  EXPECT_TRUE(Segments().empty());
+  ASSERT_THAT(Await<absl::Status>([&](auto done) {
+                Leader()->EndTransaction({.producer_id = 7,
+                                          .producer_epoch = 0,
+                                          .coordinator_epoch = 1,
+                                          .result = TransactionResult::kAbort},
+                                         deadline, done);
+              }),
+              IsOk());
+  Write(30);
+  AwaitLocalStart(24);
+  EXPECT_EQ(Leader()->producers().transactions().aborted_count(), 0U);
+  EXPECT_THAT(FetchFrom(0)->aborted,
+              ::testing::ElementsAre(AbortedTransaction{7, Offset(0), Offset(11)}));
+  EXPECT_THAT(FetchFrom(12)->aborted, ::testing::IsEmpty());
+}
+
+TEST_F(TieredClusterTest, TheRetentionBySizeCountsEachSegmentOnce) {
+  Start({{"retention.bytes", "8000"}});
+  ASSERT_TRUE(cluster_.CreateTopic("plain", {{"retention.bytes", "8000"}}));
+  Write(80);
+  Write(80, "plain");
+  RunFor(2000);
+  // The entries of the tier states take some of the space.
+  EXPECT_GE(LogStart(), Leader("plain")->start_offset().value());
+  int64_t bytes = Leader()->replica().log().last_segment().size_bytes;
+  for (const auto& [segment, key] : Segments()) bytes += segment.segment_bytes;
+  EXPECT_GE(bytes, 8000);
+  EXPECT_LT(bytes - Segments().begin()->first.segment_bytes, 8000);
+  EXPECT_EQ(Segments().begin()->first.base.value(), LogStart());
+  ExpectRecords(LogStart(), 80);
+  EXPECT_THAT(FetchFrom(LogStart() - 1), FailsWith(Errc::kOffsetOutOfRange));
+}
+
+TEST_F(TieredClusterTest, TheRetentionByTimeLeavesOnlyTheStartMarker) {
+  Start({{"retention.ms", "4000"}});
+  Write(40);
+  AwaitLocalStart(28);
+  EXPECT_EQ(LogStart(), 0);
+  ASSERT_TRUE(cluster_.RunUntil([&] { return LogStart() == 40 && bucket_.objects.size() == 1; }));
+  EXPECT_THAT(bucket_.objects.begin()->first, ::testing::EndsWith("040"));
+  Write(30);
+  AwaitLocalStart(50);
+  ExpectRecords(40, 70);
+}
+
+TEST_F(TieredClusterTest, DeleteRecordsRemovesTheObjectsBelowItsOffset) {
+  Start();
+  Write(40);
+  AwaitLocalStart(28);
+  ASSERT_TRUE(cluster_.DeleteRecords("t", Offset(10)));
+  EXPECT_THAT(FetchFrom(9), FailsWith(Errc::kOffsetOutOfRange));
+  ASSERT_TRUE(cluster_.RunUntil([&] { return Segments().begin()->first.end > Offset(10); }));
+  ExpectRecords(10, 40);
+  ASSERT_TRUE(cluster_.DeleteRecords("t", Offset(40)));
+  Write(30);
+  AwaitLocalStart(56);
+  ExpectRecords(40, 70);
+}
+
+TEST_F(TieredClusterTest, AnIdleSegmentIsRolledAndUploaded) {
+  settings_.roll_after = Millis(2000);
+  Start();
+  Write(2);
+  RunFor(1000);
+  EXPECT_TRUE(Segments().empty());
+  RunFor(10'000);
+  ASSERT_EQ(Segments().size(), 1U);
+  EXPECT_EQ(Segments().begin()->first.end, Offset(2));
+}
+
+TEST_F(TieredClusterTest, DisablingRaisesTheLogStartAndDeletesEveryObject) {
+  Start();
+  Write(30);
+  RunFor(1000);
+  const int64_t local_start = LocalStart(LeaderId());
+  EXPECT_THAT(
+      cluster_.Alter({.topic = "t", .edits = {{"remote.storage.enable", ConfigOp::kSet, "false"}}}),
+      FailsWith(Errc::kInvalidConfig));
+  Alter({{"remote.storage.enable", "false"}, {"remote.log.delete.on.disable", "true"}});
+  ASSERT_TRUE(cluster_.RunUntil([&] { return bucket_.objects.empty(); }));
+  EXPECT_EQ(LogStart(), local_start);
+  EXPECT_EQ(OffsetIn(Find(SpecialOffset::kLatestTiered)), -1);
+  RunFor(5000);
+  Write(20);
+  ASSERT_TRUE(cluster_.DeleteRecords("t", Offset(local_start + 1)));
+  Alter({{"remote.storage.enable", "true"}});
+  AwaitLocalStart(40);
+  ExpectRecords(local_start + 1, 50);
+}
+
+TEST_F(TieredClusterTest, ATopicThatNoLongerCopiesKeepsItsLocalSegments) {
+  Start();
+  Write(30);
+  RunFor(1000);
+  Alter({{"remote.log.copy.disable", "true"}, {"local.retention.bytes", "-2"}});
+  RunFor(100);
+  const auto uploaded = Segments();
+  const int64_t local_start = LocalStart(LeaderId());
+  Write(30);
+  RunFor(2000);
+  EXPECT_EQ(Segments(), uploaded);
+  EXPECT_EQ(LocalStart(LeaderId()), local_start);
+  ExpectRecords(0, 60);
+}
+
+TEST_F(TieredClusterTest, ADeletedTopicIsListedUntilNoLateUploadCanArrive) {
+  Start();
+  Write(20);
+  RunFor(1000);
+  Fail({Call::kPut}, Fault::kDelayEffect);
+  Write(8);
+  RunFor(500);
+  BrokerCore& core = cluster_.core(NodeId(1));
+  core.AskController(DeleteTopics{{core.image()->FindTopic("t")->id}},
+                     cluster_.clock().Mono() + Millis(5000), 0, [](const auto&) {});
+  ASSERT_TRUE(cluster_.RunUntil([&] { return bucket_.objects.empty(); }));
+  bucket_.ApplyLateWrites();
+  ASSERT_FALSE(bucket_.objects.empty());
+  const auto restored = MetadataImage::DecodeSnapshot(core.image()->EncodeSnapshot());
+  EXPECT_EQ((*restored)->deleted_tiered_topics().size(), 1U);
+  EXPECT_EQ((*restored)->remote_store_id(), core.image()->remote_store_id());
+  ASSERT_TRUE(cluster_.RunUntil([&] { return core.image()->deleted_tiered_topics().empty(); }));
+  EXPECT_TRUE(bucket_.objects.empty());
+}
+
+TEST_F(TieredClusterTest, AReplicaThatWasAwayCopiesOnlyTheLocalSegments) {
+  Start();
+  const NodeId away = Follower();
+  cluster_.Kill(away);
+  Write(40);
+  AwaitLocalStart(28);
+  cluster_.Start(away);
+  AwaitLocalStart(28);
+  EXPECT_EQ(On(away)->start_offset(), Offset(0));
+  ASSERT_TRUE(cluster_.RunUntil([&] { return cluster_.IsrOf("t").size() == 3; }));
+  ASSERT_TRUE(cluster_.LetLead("t", away));
+  ExpectRecords(0, 40);
+}
+
+TEST_F(TieredClusterTest, TheStateSurvivesAPowerLossAndALossOfRocksDb) {
+  Start();
+  Write(40);
+  AwaitLocalStart(28);
+  cluster_.PowerLoss();
+  cluster_.StartAll();
+  ExpectRecords(0, 40);
+  const NodeId follower = Follower();
+  cluster_.Kill(follower);
+  cluster_.LoseRows(follower);
+  cluster_.Start(follower);
+  ASSERT_TRUE(cluster_.RunUntil([&] {
+    const std::shared_ptr<DataPartition> partition = On(follower);
+    if (partition == nullptr || LocalStart(follower) == 0) return false;
+    EXPECT_EQ(partition->start_offset(), Offset(0));
+    return partition->high_watermark() == Offset(40);
+  }));
+  ExpectRecords(0, 40, follower);
+}
+
+TEST_F(TieredClusterTest, ReadersTakeTurnsIfTheMemoryHoldsOneBlock) {
+  settings_.cache_bytes = 600;
+  Start();
+  Write(40);
+  AwaitLocalStart(28);
+  std::vector<FetchItem> items;
+  for (const int64_t from : {0, 8, 16, 24}) items.push_back(ItemOn(LeaderId(), from));
+  // Each reader takes one batch and never finishes its block.
+  for (FetchItem& item : items) item.spec.bytes_max = 1;
+  std::set<size_t> served;
+  for (int round = 0; round < 200 && served.size() < items.size(); ++round) {
+    for (size_t i = 0; i < items.size(); ++i) {
+      if (!FetchOn(LeaderId(), {items[i]}).front()->batches.empty()) served.insert(i);
+    }
+  }
+  EXPECT_EQ(served.size(), items.size());
+}
+
+TEST_F(TieredClusterTest, AConsumerDownloadsEachBlockOnceAndAhead) {
+  Start();
+  Write(60);
+  AwaitLocalStart(48);
+  RunFor(1000);
+  const int before = bucket_.calls[Call::kGet];
+  ExpectRecords(0, 4);
+  RunFor(100);
+  cluster_.StallStore(LeaderId(), cluster_.clock().Mono() + Millis(2000));
+  EXPECT_FALSE(FetchFrom(4)->batches.empty());
+  ExpectRecords(4, 60);
+  // A segment has a trailer and at most three blocks.
+  EXPECT_LE(bucket_.calls[Call::kGet] - before, 4 * std::ssize(Segments()));
+}
+
+}  // namespace
+}  // namespace garam

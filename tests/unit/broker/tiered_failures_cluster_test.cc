@@ -1,0 +1,240 @@
+// Tiered storage while the object store, a leader or an object fails.
+#include "tests/unit/broker/tiered_cluster.h"
+
+namespace garam {
+namespace {
+
+using TieredFailuresTest = TieredClusterTest;
+
+TEST_F(TieredFailuresTest, TwoLeadersStoreTheSameObject) {
+  Start();
+  RunFor(500);
+  Fail({Call::kPut}, Fault::kDelayEffect);
+  Write(20);
+  RunFor(500);
+  cluster_.Kill(LeaderId());
+  Heal();
+  AwaitLocalStart(8);
+  RunFor(1000);
+  const auto before = bucket_.objects;
+  ASSERT_FALSE(bucket_.late_writes.empty());
+  bucket_.ApplyLateWrites();
+  EXPECT_EQ(bucket_.objects, before);
+  ExpectRecords(0, 20);
+}
+
+TEST_F(TieredFailuresTest, ALeaderWithoutAStoreDeletesNothing) {
+  Start();
+  Write(20);
+  AwaitLocalStart(8);
+  RunFor(1000);
+  without_store_ = Follower();
+  cluster_.Kill(without_store_);
+  cluster_.Start(without_store_);
+  ASSERT_TRUE(cluster_.RunUntil([&] { return cluster_.IsrOf("t").size() == 3; }));
+  ASSERT_TRUE(cluster_.LetLead("t", without_store_));
+  const int64_t local_start = LocalStart(without_store_);
+  Write(30);
+  RunFor(2000);
+  EXPECT_EQ(LocalStart(without_store_), local_start);
+  EXPECT_THAT(FetchFrom(0), FailsWith(Errc::kStorage));
+  ExpectRecords(local_start, 50);
+}
+
+TEST_F(TieredFailuresTest, NothingIsUploadedToAStoreThatLacksTheEarlierObjects) {
+  Start();
+  Write(20);
+  AwaitLocalStart(8);
+  cluster_.Kill(LeaderId());
+  const auto objects = std::exchange(bucket_.objects, {});
+  Write(20);
+  RunFor(2000);
+  EXPECT_TRUE(bucket_.objects.empty());
+  bucket_.objects = objects;
+  AwaitLocalStart(28);
+  ExpectRecords(0, 40);
+}
+
+TEST_F(TieredFailuresTest, FailedUploadsDoNotCountForTheRetention) {
+  Start({{"retention.bytes", "14000"}});
+  Write(20);
+  AwaitLocalStart(8);
+  RunFor(1000);
+  const int64_t local_start = LocalStart(LeaderId());
+  Fail({Call::kPut}, Fault::kLoseResponse);
+  Write(20);
+  RunFor(10'000);
+  EXPECT_GT(bucket_.calls[Call::kPut], 20);
+  EXPECT_EQ(LogStart(), 0);
+  EXPECT_LE(LocalStart(LeaderId()), 20);
+  EXPECT_GE(LocalStart(LeaderId()), local_start);
+  Heal();
+  AwaitLocalStart(28);
+  ExpectRecords(0, 40);
+}
+
+TEST_F(TieredFailuresTest, ObjectsAreDeletedOnlyAfterTheLogStartIsCommittedAndPublished) {
+  Start();
+  Write(30);
+  AwaitLocalStart(16);
+  RunFor(1000);
+  const auto segments = Segments();
+  const NodeId leader = LeaderId();
+  const std::shared_ptr<DataPartition> partition = Leader();
+  for (const NodeId node : {NodeId(1), NodeId(2), NodeId(3)}) {
+    if (node != leader) cluster_.StallDisk(node, cluster_.clock().Mono() + Millis(1500));
+  }
+  partition->DeleteRecords(Offset(12), cluster_.clock().Mono() + Millis(9000), [](const auto&) {});
+  RunFor(1000);
+  EXPECT_EQ(Segments(), segments);
+  Fail({Call::kPut});
+  ASSERT_TRUE(cluster_.RunUntil([&] { return LogStart() == 12; }));
+  RunFor(2000);
+  EXPECT_EQ(Segments(), segments);
+  Heal();
+  EXPECT_TRUE(cluster_.RunUntil([&] { return Segments().begin()->first.end > Offset(12); }));
+}
+
+TEST_F(TieredFailuresTest, NoReadErrorMovesAConsumerOrDamagesAReplica) {
+  Start();
+  Write(30);
+  AwaitLocalStart(16);
+  RunFor(1000);
+  const std::string key = Segments().begin()->second;
+  const std::string intact = bucket_.objects[key];
+  const std::vector<std::function<void()>> faults = {
+      [&] { FailAll(); }, [&] { bucket_.objects[key][100] ^= 1; },
+      [&] { bucket_.objects[key].back() ^= 1; }, [&] { bucket_.objects[key].pop_back(); },
+      [&] { bucket_.objects.erase(key); }};
+  for (const std::function<void()>& fault : faults) {
+    cluster_.Kill(LeaderId());  // Its memory has the block.
+    cluster_.StartAll();
+    ASSERT_TRUE(cluster_.RunUntil([&] { return cluster_.IsrOf("t").size() == 3; }));
+    fault();
+    const MonoTime began = cluster_.clock().Mono();
+    for (int i = 0; i < 3; ++i) EXPECT_THAT(FetchFrom(0, 0), FailsWith(Errc::kStorage));
+    EXPECT_GE(cluster_.clock().Mono() - began, 3 * settings_.fetch_wait);
+    EXPECT_EQ(LogStart(), 0);
+    Heal();
+    bucket_.objects[key] = intact;
+    ExpectRecords(0, 30);
+  }
+}
+
+TEST_F(TieredFailuresTest, ADownloadOutlivesItsFetchAndDelaysNoLocalPartition) {
+  Start();
+  Write(30);
+  AwaitLocalStart(16);
+  const NodeId leader = LeaderId();
+  cluster_.StallStore(leader, cluster_.clock().Mono() + Millis(3000));
+  const MonoTime began = cluster_.clock().Mono();
+  const Fetch::Results results = FetchOn(leader, {ItemOn(leader, 0), ItemOn(leader, 29)}, 500);
+  EXPECT_EQ(cluster_.clock().Mono(), began);
+  EXPECT_TRUE(results[0]->batches.empty());
+  EXPECT_EQ(results[1]->batches.size(), 1U);
+  RunFor(4000);
+  FailAll();
+  EXPECT_FALSE(FetchFrom(0)->batches.empty());
+}
+
+TEST_F(TieredFailuresTest, OneFetchServesSeveralRemotePartitions) {
+  Start();
+  ASSERT_TRUE(cluster_.CreateTopic(
+      "u", {{"remote.storage.enable", "true"}, {"local.retention.bytes", "2000"}}));
+  Write(30);
+  Write(30, "u");
+  RunFor(1000);
+  const NodeId node = LeaderId();
+  ASSERT_GT(On(node, "u")->replica().log().local_start_offset(), Offset(0));
+  const std::vector<FetchItem> items = {ItemOn(node, 0), ItemOn(node, 0, "u")};
+  cluster_.StallStore(node, cluster_.clock().Mono() + Millis(1000));
+  FetchOn(node, items);
+  RunFor(1000);
+  for (const auto& result : FetchOn(node, items)) EXPECT_FALSE(result->batches.empty());
+}
+
+TEST_F(TieredFailuresTest, AReaderContinuesAfterItsObjectHasExpired) {
+  Start();
+  Write(30);
+  AwaitLocalStart(16);
+  ExpectRecords(0, 1);
+  ASSERT_TRUE(cluster_.DeleteRecords("t", Offset(10)));
+  RunFor(1000);
+  EXPECT_THAT(FetchFrom(1), FailsWith(Errc::kOffsetOutOfRange));
+  ExpectRecords(10, 30);
+}
+
+TEST_F(TieredFailuresTest, AMissingObjectIsUploadedAgainBeforeItsLocalDeletion) {
+  Start({{"local.retention.bytes", "-2"}});
+  Write(30);
+  RunFor(1000);
+  const auto segments = Segments();
+  bucket_.objects.erase(std::next(segments.begin())->second);
+  Alter({{"local.retention.bytes", "2000"}});
+  AwaitLocalStart(16);
+  ExpectRecords(0, 30);
+  for (const auto& [segment, key] : segments) EXPECT_TRUE(bucket_.objects.contains(key)) << key;
+}
+
+TEST_F(TieredFailuresTest, ALateDeletionAfterDisablingSparesTheNextUploads) {
+  Start({{"local.retention.bytes", "-2"}});
+  Write(30);
+  RunFor(1000);
+  Fail({Call::kDelete}, Fault::kDelayEffect);
+  Alter({{"remote.storage.enable", "false"}, {"remote.log.delete.on.disable", "true"}});
+  RunFor(1000);
+  Heal();
+  Alter({{"remote.storage.enable", "true"}, {"local.retention.bytes", "2000"}});
+  AwaitLocalStart(16);
+  ASSERT_FALSE(bucket_.late_writes.empty());
+  bucket_.ApplyLateWrites();
+  ExpectRecords(0, 30);
+}
+
+TEST_F(TieredFailuresTest, ALateUploadBelowTheLogStartIsDeleted) {
+  Start();
+  RunFor(500);
+  Fail({Call::kPut}, Fault::kDelayEffect);
+  Write(10);
+  RunFor(500);
+  Heal();
+  ASSERT_TRUE(cluster_.DeleteRecords("t", Offset(10)));
+  RunFor(1500);
+  bucket_.ApplyLateWrites();
+  ASSERT_FALSE(Segments().empty());
+  EXPECT_TRUE(cluster_.RunUntil([&] { return bucket_.objects.size() == 1; }));
+}
+
+TEST_F(TieredFailuresTest, AnUncleanLeaderIgnoresTheLostObjectsAndAdoptsTheDeletions) {
+  Start();
+  Write(30);
+  AwaitLocalStart(16);
+  const NodeId survivor = Follower();
+  cluster_.Kill(survivor);
+  Write(30);
+  ASSERT_TRUE(cluster_.DeleteRecords("t", Offset(10)));
+  RunFor(2000);
+  const RaftGroupId group = Leader()->group();
+  for (const NodeId node : {NodeId(1), NodeId(2), NodeId(3)}) {
+    if (node != survivor) cluster_.Kill(node);
+  }
+  cluster_.Start(survivor);
+  ASSERT_TRUE(cluster_.RunUntil(
+      [&] {
+        if (On(survivor) != nullptr) cluster_.core(survivor).RequestUncleanElections({group});
+        RunFor(500);
+        return cluster_.LeaderOf("t") == survivor;
+      },
+      60'000));
+  ASSERT_TRUE(cluster_.RunUntil([&] { return LogStart() == 10; }));
+  ExpectRecords(10, 30);
+  const size_t kept = Segments().size();
+  padding_ = '+';
+  Write(40);
+  AwaitLocalStart(60);
+  EXPECT_GE(Segments().size(), kept + 8);
+  ExpectRecords(30, 70);
+}
+
+}  // namespace
+}  // namespace garam
