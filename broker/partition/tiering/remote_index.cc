@@ -49,7 +49,7 @@ void RemoteIndex::ListNext() {
 
 void RemoteIndex::OnListed(Offset offset, absl::StatusOr<std::vector<RemoteSegment>> listed) {
   is_listing_ = false;
-  absl::StatusOr<Listing> result = listed.status();
+  absl::StatusOr<Listing> result;
   if (listed.ok()) {
     const auto listing = std::make_shared<const std::vector<RemoteSegment>>(*std::move(listed));
     result = listing;
@@ -58,6 +58,7 @@ void RemoteIndex::OnListed(Offset offset, absl::StatusOr<std::vector<RemoteSegme
       listings_[listing->back().end] = {listing, context_.now(), std::move(charge)};
     }
   } else {
+    result = listed.status();
     context_.stats->fetch_errors.Add();
   }
   // A missing object affects only its own offsets.
@@ -100,7 +101,7 @@ void RemoteIndex::FindTrailer(const RemoteSegment& name, SegmentDone done) {
 }
 
 void RemoteIndex::OnTrailer(const RemoteSegment& name, absl::StatusOr<storage::Trailer> trailer) {
-  absl::StatusOr<Segment> result = trailer.status();
+  absl::StatusOr<Segment> result;
   if (trailer.ok()) {
     result = Segment{name, std::make_shared<const storage::Trailer>(*std::move(trailer))};
     MemoryBudget::Charge charge;
@@ -108,6 +109,7 @@ void RemoteIndex::OnTrailer(const RemoteSegment& name, absl::StatusOr<storage::T
       trailers_[name] = {result->trailer, context_.now(), std::move(charge)};
     }
   } else {
+    result = trailer.status();
     context_.stats->fetch_errors.Add();
     if (absl::IsNotFound(trailer.status())) Clear();
   }

@@ -123,11 +123,12 @@ class TieredClusterTest : public ::testing::Test {
     return results.value_or(Fetch::Results{absl::UnknownError("no response")});
   }
   FetchItem ItemOn(NodeId node, int64_t from, const std::string& topic = "t") {
-    return {On(node, topic),
-            {.from = Offset(from),
-             .isolation = Isolation::kReadCommitted,
-             .bytes_max = 1 << 20,
-             .nearby = std::make_shared<std::set<NodeId>>(std::set{node})}};
+    ReadSpec spec;
+    spec.from = Offset(from);
+    spec.isolation = Isolation::kReadCommitted;
+    spec.bytes_max = 1 << 20;
+    spec.nearby = std::make_shared<std::set<NodeId>>(std::set{node});
+    return {On(node, topic), spec};
   }
   absl::StatusOr<ReadResult> FetchFrom(int64_t from, int wait_ms = 100) {
     return FetchOn(LeaderId(), {ItemOn(LeaderId(), from)}, wait_ms).front();
