@@ -117,7 +117,7 @@ class TieredClusterTest : public ::testing::Test {
     std::optional<Fetch::Results> results;
     const auto fetch = Fetch::Start(
         [&core](size_t shard) -> Executor& { return core.executor(shard); }, 0, cluster_.clock(),
-        {std::move(items), 1, 1 << 20, now + Millis(wait_ms), now + settings_.fetch_wait},
+        {std::move(items), 1, 50 << 20, now + Millis(wait_ms), now + settings_.fetch_wait},
         [&results](Fetch::Results read) { results = std::move(read); });
     EXPECT_TRUE(cluster_.RunUntil([&] { return results.has_value(); }));
     return results.value_or(Fetch::Results{absl::UnknownError("no response")});

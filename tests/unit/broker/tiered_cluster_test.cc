@@ -17,7 +17,7 @@ TEST_F(TieredClusterTest, EveryReplicaServesTheRecordsThatAreOnlyRemote) {
 }
 
 TEST_F(TieredClusterTest, TheSpecialOffsetsDescribeBothParts) {
-  Start();
+  Start({{"local.retention.bytes", "4000"}});
   EXPECT_EQ(OffsetIn(Find(SpecialOffset::kLatestTiered)), -1);
   EXPECT_EQ(OffsetIn(Find(SpecialOffset::kEarliestPendingUpload)), -1);
   Write(30);

@@ -207,31 +207,27 @@ TEST_F(TieredFailuresTest, ALateUploadBelowTheLogStartIsDeleted) {
 
 TEST_F(TieredFailuresTest, AnUncleanLeaderIgnoresTheLostObjectsAndAdoptsTheDeletions) {
   Start();
+  ASSERT_TRUE(cluster_.Move("t", {NodeId(1), NodeId(2)}));
   Write(30);
-  AwaitLocalStart(16);
-  const NodeId survivor = Follower();
+  RunFor(2000);
+  const NodeId lost = LeaderId();
+  const NodeId survivor(3 - lost.value());
+  const RaftGroupId group = Leader()->group();
   cluster_.Kill(survivor);
   Write(30);
   ASSERT_TRUE(cluster_.DeleteRecords("t", Offset(10)));
   RunFor(2000);
-  const RaftGroupId group = Leader()->group();
-  for (const NodeId node : {NodeId(1), NodeId(2), NodeId(3)}) {
-    if (node != survivor) cluster_.Kill(node);
-  }
+  cluster_.Kill(lost);
   cluster_.Start(survivor);
-  ASSERT_TRUE(cluster_.RunUntil(
-      [&] {
-        if (On(survivor) != nullptr) cluster_.core(survivor).RequestUncleanElections({group});
-        RunFor(500);
-        return cluster_.LeaderOf("t") == survivor;
-      },
-      60'000));
+  RunFor(3000);
+  cluster_.core(NodeId(3)).RequestUncleanElections({group});
+  ASSERT_EQ(LeaderId(), survivor);
   ASSERT_TRUE(cluster_.RunUntil([&] { return LogStart() == 10; }));
   ExpectRecords(10, 30);
   const size_t kept = Segments().size();
   padding_ = '+';
   Write(40);
-  AwaitLocalStart(60);
+  ASSERT_TRUE(cluster_.RunUntil([&] { return LocalStart(survivor) >= 60; }));
   EXPECT_GE(Segments().size(), kept + 8);
   ExpectRecords(30, 70);
 }
