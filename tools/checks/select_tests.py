@@ -34,6 +34,7 @@ END_TO_END = {
     "broker/gateway/share_": "share_groups/",
     "broker/http/": "console/ http_security jmx_exporter metrics",
     "broker/partition/": "transactions/ compaction idempotence log_start nearby_reads read_only upgrade",
+    "broker/partition/tiering/": "tiered/",
     "broker/peers/": "addresses failover layouts peer_ports peer_security slow_dns",
     "broker/quota/": "admin",
     "broker/records/": "protocol/ clients",

@@ -428,5 +428,6 @@ cmd_soak() {
   stage "upgrade of each release, and back" upgrade_from_releases
   stage "nemesis, ten minutes" nemesis_run --minutes 10
   stage "nemesis, 300 sequences of operator actions" nemesis_run operations --seed 1 --sequences 300 --jobs 8
+  stage "nemesis, 200 sequences with tiered topics" nemesis_run operations --tiered --seed 1001 --sequences 200 --jobs 8
   finish_stages
 }

@@ -13,12 +13,13 @@ from operations.site import Site, retried
 from support.cluster import looks
 
 SETUP = (
-    f"garam topic create {PLAIN} {RESULTS} {QUEUE} -p 1",
+    f"garam topic create {PLAIN} {RESULTS} {QUEUE} -p 1 {{tiering}}",
     f"garam topic create {COMPACTED} -p 1 -c cleanup.policy=compact -c segment.ms=200 -c min.cleanable.dirty.ratio=0",
-    f"garam topic create {LETTERS} -p 1 -c errors.deadletterqueue.group.enable=true",
+    f"garam topic create {LETTERS} -p 1 -c errors.deadletterqueue.group.enable=true {{tiering}}",
     f"garam config set --group {WORKERS} share.auto.offset.reset=earliest errors.deadletterqueue.topic.name={LETTERS} "
     "errors.deadletterqueue.copy.record.enable=true",
 )
+TIERING = "-c remote.storage.enable=true -c local.retention.ms=1"
 LEADER_SECONDS = 5  # A partition becomes read-only after 3 s.
 MOVE_SECONDS = 5
 FINISH_SECONDS = 40  # Longer than the timeouts of transactions and of record locks.
@@ -39,7 +40,8 @@ class Operator:
             if sum(len(view.brokers) for view in site.client.views.values()) == len(site.nodes.brokers()) ** 2:
                 break
         for line in SETUP:
-            site.commands.require(site.nodes.brokers()[0].address, line)
+            site.commands.require(site.nodes.brokers()[0].address,
+                                  line.format(tiering=TIERING * site.nodes.layout.tiered))
         site.client.await_leaders(30)
         site.workloads.create_coordinators()
         self._await_full_round()

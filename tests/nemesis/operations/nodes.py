@@ -2,6 +2,7 @@
 import contextlib
 import pathlib
 import subprocess
+from collections.abc import Iterator
 
 from operations import batches
 from operations.sequence import CONTROLLERS, Layout
@@ -24,6 +25,10 @@ SETTINGS = {
     "offsets.topic.num.partitions": 1,
     "transaction.state.log.num.partitions": 1,
 }
+# Each check of the retention rolls the active segments, which are then uploaded and deleted.
+TIERED_SETTINGS = {"remote.log.storage.system.enable": "true", "log.retention.check.interval.ms": 500,
+                   "log.segment.delete.delay.ms": 500, "remote.log.manager.task.retry.backoff.max.ms": 1000}
+GROUP_IN_HEADER = slice(31, 39)
 
 
 class Node(Broker):
@@ -36,6 +41,7 @@ class Node(Broker):
         self.address = f"{HOST}:{port}"
         self.program = str(programs / "garamd")
         self.data = directory / "data" / str(node)
+        self.store = directory / "data" / "objects"
         self.data.mkdir(parents=True, exist_ok=True)
         clients = f"PLAINTEXT://{self.address}," if self.is_broker else ""
         self.settings |= {"log.dirs": self.data, "listeners": f"{clients}CONTROLLER://{HOST}:{self.control_port}"}
@@ -44,12 +50,21 @@ class Node(Broker):
         return str(self.log_text().strip().rpartition("\n")[2])
 
     def held(self, topic: str) -> set[str]:
-        """The committed values in the broker's files, except the files that it has set aside."""
-        found: list[wire.Batch] = []
+        """The committed values in the broker's files, except those that it has set aside, and in earlier objects."""
+        segments = []
         for segment in sorted(self.data.glob(f"{topic}-0.*[0-9]/*.log")):
             with contextlib.suppress(FileNotFoundError):  # Compacted or moved meanwhile.
-                found += batches.in_segment(segment.read_bytes())
-        return {value for _, value in batches.committed(found)}
+                segments.append(segment.read_bytes())
+        segments = [*self._objects_before(segments[0]), *segments] if segments else []
+        return {value for _, value in batches.committed(batch for data in segments for batch in batches.in_segment(data))}
+
+    def _objects_before(self, first_segment: bytes) -> Iterator[bytes]:
+        """docs/disk-format.md#objects has the fields of a name."""
+        for path in sorted(self.store.glob("*/*/0/*.log")):
+            fields, data = path.name.split("-"), path.read_bytes()
+            is_earlier = int(fields[0]) <= int.from_bytes(first_segment[:8], "big")
+            if is_earlier and data[GROUP_IN_HEADER] == first_segment[GROUP_IN_HEADER]:
+                yield data[:int(fields[5])]
 
 
 class Nodes(dict[int, Node]):
@@ -67,6 +82,8 @@ class Nodes(dict[int, Node]):
         voters = (f"{voter}@{HOST}:{self[voter].control_port}" for voter in self.layout.voters)
         node.settings |= {"controller.quorum.voters": ",".join(voters),
                           "default.replication.factor": self.layout.replicas}
+        if self.layout.tiered:
+            node.settings |= {**TIERED_SETTINGS, "rsm.config.storage.root": node.store}
         if self.layout.fixed_id:
             node.settings["garam.cluster.id"] = CLUSTER_ID
         if self.layout.dedicated:

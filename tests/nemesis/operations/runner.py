@@ -32,6 +32,7 @@ def parse(arguments: list[str]) -> argparse.Namespace:
     parser.add_argument("--sequences", type=int, default=1, metavar="COUNT",
                         help="run this many consecutive seeds from each --seed")
     parser.add_argument("--jobs", type=int, default=4, help="how many sequences run at once (default 4)")
+    parser.add_argument("--tiered", action="store_true", help="tier the topics that are not compacted")
     parser.add_argument("--last", type=int, metavar="N", help="skip the steps after the Nth")
     parser.add_argument("--programs", type=path, default=BUILD / "release" / "bin", metavar="DIR",
                         help="the directory of garamd, garam and the kafka-* commands (default build/release/bin)")
@@ -55,7 +56,7 @@ def carry_out(options: argparse.Namespace) -> None:
     if means.links:
         subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
     layout, steps = sequence.draw(options.seed[0])
-    site = Site(options.seed[0], layout, options.out, options.programs)
+    site = Site(options.seed[0], layout._replace(tiered=options.tiered), options.out, options.programs)
     operator = Operator(site)
     try:
         site.history.tell(f"== at {time.strftime('%T')}: {layout}")
@@ -80,6 +81,7 @@ def run(seed: int, options: argparse.Namespace) -> set[str]:
     directory.mkdir(parents=True)
     words = ["operations", "--seed", str(seed), "--programs", str(options.programs)]
     words += [] if options.last is None else ["--last", str(options.last)]
+    words += ["--tiered"] * options.tiered
     began = time.monotonic()
     with open(directory / "transcript", "w") as transcript:
         child = subprocess.run(["setpriv", "--pdeathsig", "KILL", sys.executable, NEMESIS / "main.py", *words,

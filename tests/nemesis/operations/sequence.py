@@ -15,6 +15,7 @@ class Layout(typing.NamedTuple):
     fixed_id: bool
     replicas: int
     transaction_version: int  # That of the producers. With 2, each transaction has its own epoch.
+    tiered: bool = False
 
     @property
     def voters(self) -> tuple[int, ...]:
@@ -27,7 +28,7 @@ class Layout(typing.NamedTuple):
     def __str__(self) -> str:
         return (f"{'dedicated' if self.dedicated else 'combined'} voters {list(self.voters)}, "
                 f"{'a fixed' if self.fixed_id else 'no'} cluster ID, {self.replicas} replicas, "
-                f"transaction version {self.transaction_version}")
+                f"transaction version {self.transaction_version}{', tiered' * self.tiered}")
 
 
 class Step(typing.NamedTuple):
