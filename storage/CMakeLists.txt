@@ -12,5 +12,11 @@ garam_library(garam_compaction SOURCES compaction/ DEPS garam_common garam_stora
 # The objects of tiered partitions. The commands read them too, so this library does not link RocksDB.
 garam_library(garam_remote SOURCES remote/ DEPS garam_common garam_storage_format)
 
+# The object stores: S3 and a directory.
+garam_library(garam_stores
+  SOURCES stores/directory_files.cc stores/xml.cc
+  COLD stores/
+  DEPS garam_common garam_http_client garam_sasl garam_tls absl::strings absl::time)
+
 # Fakes of FileSystem and KvStore, for tests and the simulator.
 garam_library(garam_storage_fakes SOURCES testing/ DEPS garam_storage)

@@ -10,7 +10,11 @@ target_compile_definitions(security_test PRIVATE GARAM_TLS_STORES_DIR="tests/uni
 garam_test(codec_test SOURCES proto/ DEPS garam_kafka)
 garam_test(formats_test SOURCES client/formats/ DEPS garam_formats)
 
-garam_test(storage_test THREADS SOURCES storage/ DEPS garam_compaction garam_storage garam_storage_fakes garam_testing)
+garam_test(storage_test THREADS
+  SOURCES storage/
+  EXCEPT storage/stores/
+  DEPS garam_compaction garam_storage garam_storage_fakes garam_testing)
+garam_test(stores_test THREADS SOURCES storage/stores/ DEPS garam_stores garam_testing)
 
 garam_library(garam_raft_testing SOURCES raft/cluster.cc raft/oracle.cc DEPS garam_raft)
 garam_test(raft_core_test SOURCES raft/*_test.cc EXCEPT raft/random_runs_test.cc DEPS garam_raft_testing)

@@ -12,6 +12,7 @@ LAYERS = {
     "proto/kafka": "",
     "storage": "",
     "storage/compaction": "storage",
+    "storage/stores": "security storage/remote",
     "storage/testing": "common/testing storage",
     "raft": "",
     "coordinator/metadata": "proto raft security",
@@ -33,7 +34,7 @@ LAYERS = {
     "console": "client client/admin client/browse client/dead_letters client/formats client/schemas proto/kafka",
 
     "broker/asio": "security",
-    "broker/config": "coordinator/groups coordinator/metadata coordinator/transactions security",
+    "broker/config": "coordinator/groups coordinator/metadata coordinator/transactions security storage/stores",
     "broker/events": "",
     "broker/quota": "coordinator/metadata",
     "broker/security": "broker/config broker/quota coordinator/metadata security",
@@ -67,7 +68,7 @@ LAYERS = {
                       "security",
     "broker/app": "broker broker/asio broker/cluster broker/config broker/console broker/gateway broker/http "
                   "broker/peers/auth broker/peers/grpc broker/peers/streams broker/peers/wire broker/peers/zookeeper "
-                  "broker/replica broker/security security storage",
+                  "broker/replica broker/security security storage storage/stores",
 
     "cli/shared": "client client/producer client/rdkafka",
     "cli/experiment": "client client/async client/rdkafka proto/kafka",
@@ -81,7 +82,7 @@ LAYERS = {
 }
 
 ASIO_USERS = ["broker/app", "broker/asio", "broker/gateway", "broker/http", "broker/peers/auth", "broker/peers/streams",
-              "security/sasl/http_client"]
+              "security/http/exchange"]
 # A library, its headers, the directories or files that may include them, and how many files at most.
 LIBRARIES = [
     ("gRPC", re.compile(r"^grpc(pp|\+\+)?/|\.grpc\.pb\.h$"), ["broker/peers/grpc"], None),
@@ -93,6 +94,6 @@ LIBRARIES = [
     ("PCRE2", re.compile(r"^pcre2"),
      ["cli/shared/topic_filter", "common/text/config_providers", "security/tls/principal_mapping"], 3),
     ("tcmalloc", re.compile(r"^gperftools/"), ["broker/app/heap_trim"], 1),
-    ("OpenSSL", re.compile(r"^openssl/"), ["security/sasl", "security/tls"], None),
+    ("OpenSSL", re.compile(r"^openssl/"), ["security/http/digests", "security/sasl", "security/tls"], None),
     ("prometheus-cpp", re.compile(r"^prometheus/"), ["common/metrics", "broker/http"], None),
 ]
