@@ -1,7 +1,7 @@
 add_subdirectory(asio)
 
 # The registry of configuration keys, and the broker and topic configurations parsed with it.
-garam_library(garam_config COLD config/ DEPS garam_common garam_metadata absl::strings garam_sasl garam_tls)
+garam_library(garam_config COLD config/ DEPS garam_common garam_metadata absl::strings garam_sasl garam_stores garam_tls)
 
 # The delivery of records to share groups. It uses no threads and no I/O.
 garam_library(garam_share SOURCES share/*.cc DEPS garam_common garam_metrics)

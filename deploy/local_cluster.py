@@ -4,7 +4,8 @@
 Broker i listens for clients on port+i-1 and for the other brokers on port+10000+i-1. Its metrics are
 at port+552+i-1, 9644 for the first as in containers, or above if that is taken. Of broker N DIR holds
 broker-N/ (its data), broker-N.properties, broker-N.log and, while it runs, broker-N.pid.
-With --secure, DIR/security holds the certificates and the super user's settings.
+With --secure, DIR/security holds the certificates and the super user's settings. With --tiered,
+DIR/objects is the brokers' object store.
 The environment variable GARAMD names the broker's program. Standard library only.
 """
 import argparse
@@ -32,6 +33,7 @@ CONTROL_PORTS_FROM = 10000  # A broker's control port lies this far above its cl
 HTTP_PORTS_FROM = 552
 BROKERS_MAX = 7
 READY_SECONDS = 30
+STORE_KEYS = frozenset({"rsm.config.dir", "rsm.config.storage.root", "rsm.config.storage.s3.bucket.name"})
 COLOURS = (36, 33, 32, 35, 34, 31, 37)
 
 
@@ -270,6 +272,18 @@ def garamd():
     return program
 
 
+def tiering_settings(data: pathlib.Path, is_requested: bool, given: dict[str, str]) -> dict[str, str]:
+    """A tiered cluster stays tiered, so that a forgotten option does not make its history unreadable."""
+    objects = data / "objects"
+    if not is_requested and not objects.is_dir():
+        return {}
+    settings = {"remote.log.storage.system.enable": "true"}
+    if STORE_KEYS.isdisjoint(given):
+        objects.mkdir(0o750, exist_ok=True)
+        settings["rsm.config.storage.root"] = str(objects)
+    return settings
+
+
 def prepare(options):
     """The brokers of DIR, configured and ready to start, and the clients' settings if they are secured."""
     data = options.data
@@ -281,6 +295,7 @@ def prepare(options):
     check_ports(count, port)
     try:
         data.mkdir(0o750, parents=True, exist_ok=True)
+        settings = tiering_settings(data, options.tiered, settings) | settings
         # A secured cluster stays secured, so that a forgotten option does not expose its data.
         if not options.secure and not (existing and existing[0].is_secured()):
             return write_configurations(data, count, port, "PLAINTEXT", settings), ""
@@ -409,6 +424,8 @@ def parse(arguments):
                         help="set a configuration key on every broker")
     parser.add_argument("--secure", action="store_true",
                         help="use TLS, passwords and ACLs, and print the settings for clients; DIR then stays secured")
+    parser.add_argument("--tiered", action="store_true",
+                        help="enable tiered storage, with DIR/objects as the object store; DIR then stays tiered")
     action = parser.add_mutually_exclusive_group()
     action.add_argument("--detach", action="store_true",
                         help="run in the background; return when all brokers are ready")

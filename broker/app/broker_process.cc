@@ -98,7 +98,8 @@ std::function<void(Task)> OnItsOwnThread(const std::function<void()>& step) {
 }  // namespace
 
 BrokerProcess::BrokerProcess(BrokerConfig config, ProcessEvents& events)
-    : config_(std::move(config)),
+    : tiered_store_(TieredStore::Open(config)),
+      config_(std::move(config)),
       events_(events),
       pool_("garam-io", kPoolThreads + config_.shards * kPoolThreadsPerShard, kCleanerThreadsMax,
             ThreadPriority::kPrompt),
@@ -134,6 +135,7 @@ absl::Status BrokerProcess::Start() {
   disk_probe_ = std::make_unique<storage::DiskProbe>(files_, probe_pool_, clock_, folder_->path());
   env.disk_probe = disk_probe_.get();
   env.compute_pool = &compute_pool_;
+  if (tiered_store_ != nullptr) tiered_store_->AddTo(env);
   if (config_.zookeeper) {
     zookeeper_ = std::make_unique<ZooKeeperDiscovery>(*config_.zookeeper, *loops_[0]);
     env.discovery_service = zookeeper_.get();
@@ -405,6 +407,7 @@ void BrokerProcess::CloseDoors() {
 void BrokerProcess::EndThreads() {
   if (tunnel_loop_ != nullptr) tunnel_loop_->Stop();
   for (auto loop = loops_.rbegin(); loop != loops_.rend(); ++loop) (*loop)->Stop();
+  if (tiered_store_ != nullptr) tiered_store_->Stop();
   pool_.Stop();
   compute_pool_.Stop();
   probe_pool_.Stop();

@@ -13,6 +13,7 @@
 #include "broker/app/broker_state.h"
 #include "broker/app/idle_metrics.h"
 #include "broker/app/shutdown_wait.h"
+#include "broker/app/tiered_store.h"
 #include "broker/asio/asio_executor.h"
 #include "broker/asio/shared_port.h"
 #include "broker/broker_core.h"
@@ -76,6 +77,8 @@ class BrokerProcess {
   void EndThreads();
   void LogReady() const;
 
+  // May be null. It is opened first, because a failure changes the configuration.
+  const std::unique_ptr<TieredStore> tiered_store_;
   const BrokerConfig config_;
   ProcessEvents& events_;
   SystemClock clock_;

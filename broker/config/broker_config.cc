@@ -11,6 +11,7 @@
 #include "broker/config/config_registry.h"
 #include "broker/config/config_security.h"
 #include "broker/config/config_sources.h"
+#include "broker/config/config_tiering.h"
 #include "broker/config/ignored_settings.h"
 #include "broker/config/jmx_exporter.h"
 #include "broker/config/topic_config_parse.h"
@@ -101,6 +102,7 @@ absl::StatusOr<LoadedConfig> Loader::Load(const std::optional<JmxExporter>& expo
   RETURN_IF_ERROR(LoadTimings());
   LoadRequests();
   LoadMachine();
+  LoadTieringConfig(settings_, merged.tiering_problems, sources_.environment, config_, warnings_);
   config_.given = settings_.Given();
   return LoadedConfig{
       .config = std::move(config_), .notes = std::move(notes_), .warnings = std::move(warnings_)};

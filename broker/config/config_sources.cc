@@ -14,6 +14,7 @@
 #include "broker/config/config_listeners.h"
 #include "broker/config/config_references.h"
 #include "broker/config/config_registry.h"
+#include "broker/config/config_tiering.h"
 #include "broker/config/ignored_settings.h"
 #include "broker/config/variable_escapes.h"
 #include "common/status.h"
@@ -160,6 +161,7 @@ class Merger {
   // `name` is `key` without the prefix of a listener.
   void TakeSecurityKey(std::string key, const std::string& name, ConfigSetting setting);
   void Ignore(const std::string& key, std::string_view name, ConfigSetting setting);
+  void DropTieringKey(const std::string& key, const std::string& problem);
   absl::Status Unknown(const std::string& key, const std::string& where);
 
   const ConfigSources& sources_;
@@ -284,6 +286,10 @@ absl::Status Merger::TakeWritten() {
     } else if (last[key] == &setting) {
       absl::Status status = TakeWithReferences(key, setting, providers);
       if (status.ok()) continue;
+      if (IsTieringKey(key)) {
+        DropTieringKey(key, std::string(status.message()));
+        continue;
+      }
       if (FindBrokerOption(key) != nullptr) return status;
       // An open broker does not need the keys of listeners or the security keys that Garam lacks.
       merged_.security_problems.emplace_back(status.message());
@@ -334,7 +340,10 @@ absl::Status Merger::Take(std::string key, ConfigSetting setting) {
   }
   const absl::Status status = CheckSetting(key, *option, setting);
   if (status.ok()) {
+    merged_.tiering_problems.erase(key);
     merged_.settings.Set(std::move(key), std::move(setting));
+  } else if (IsTieringKey(key)) {
+    DropTieringKey(key, absl::StrCat(setting.where, ": ", status.message()));
   } else if (WasIgnoredByARelease(key)) {
     merged_.warnings.push_back(
         absl::StrCat(setting.where, ": ", status.message(), "; this value is ignored"));
@@ -414,11 +423,22 @@ void Merger::Ignore(const std::string& key, std::string_view name, ConfigSetting
     merged_.notes.push_back(
         absl::StrCat(setting.where, ": ", key, " does not apply to Garam and is ignored"));
   }
+  if (const std::string_view why = TieringProblemOfIgnoring(key, setting.value); !why.empty()) {
+    merged_.tiering_problems[key] = absl::StrCat(key, ": ", std::string(why));
+  } else {
+    merged_.tiering_problems.erase(key);
+  }
   // But for being shown, as what can be set for a running broker.
   const ConfigOption* running = FindRunningOption(key);
   if (running != nullptr && CheckSetting(key, *running, setting).ok()) {
     merged_.settings.Set(key, std::move(setting));
   }
+}
+
+// The default in place of the value could send objects elsewhere, or without their encryption.
+void Merger::DropTieringKey(const std::string& key, const std::string& problem) {
+  merged_.warnings.push_back(problem + "; this value is ignored");
+  merged_.tiering_problems[key] = problem;
 }
 
 // Kafka starts with keys that it does not know.

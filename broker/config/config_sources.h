@@ -61,6 +61,8 @@ struct MergedConfig {
   // Security settings that were dropped as invalid or misspelled. Releases ignored them, so they
   // are errors only on a secured broker.
   std::vector<std::string> security_problems{};
+  // By key, the dropped settings without which tiered storage must stay disabled.
+  std::map<std::string, std::string> tiering_problems{};
 };
 
 // kInvalidConfig naming an unknown key's nearest, or what is wrong with a value.

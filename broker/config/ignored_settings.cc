@@ -33,7 +33,9 @@ constexpr char kNoLoginClasses[] =
     "Garam does not run Java classes, so it takes its own password from the JAAS configuration";
 constexpr char kNoTokens[] = "Garam has no delegation tokens";
 constexpr char kNoDefaultQuota[] = "set default quotas with kafka-configs";
-constexpr char kNoTiers[] = "Garam has no tiered storage, so records exist only on the brokers";
+constexpr char kNoTiers[] =
+    "records exist only on the brokers; Garam's tiered storage needs "
+    "remote.log.storage.system.enable";
 constexpr char kNoRoles[] = "Garam enforces only Kafka's ACLs";
 constexpr char kShareStateTopic[] =
     "the state of share groups has the replicas of __consumer_offsets";
@@ -43,7 +45,8 @@ constexpr char kNoOptionFiles[] =
     "Garam does not read JVM options from files; put them in KAFKA_OPTS";
 constexpr char kNoSandbox[] = "Garam has no Java security manager";
 constexpr char kNoModuleList[] = "only sasl.enabled.mechanisms limits the login modules";
-constexpr char kNoProxy[] = "Garam connects to identity providers without a proxy";
+constexpr char kNoProxy[] =
+    "Garam connects to identity providers and object stores without a proxy";
 constexpr char kLongMaxText[] = "9223372036854775807";
 
 constexpr IgnoredSetting kIgnoredKeys[] = {
@@ -60,6 +63,12 @@ constexpr IgnoredSetting kIgnoredKeys[] = {
     {"password.encoder.secret", "dynamic passwords are stored without encryption"},
     {"quota.consumer.default", kNoDefaultQuota, kLongMaxText},
     {"quota.producer.default", kNoDefaultQuota, kLongMaxText},
+    {"rsm.config.key.prefix.mask", "Garam's messages contain the prefix"},
+    {"rsm.config.storage.aws.certificate.check.enabled",
+     "Garam always checks the certificate; set garam.remote.ssl.truststore.location", "true"},
+    {"rsm.config.storage.aws.credentials.provider.class",
+     "Garam takes its credentials from the settings, the AWS variables, a web identity token or "
+     "the AWS profile, in this order"},
     {"sasl.client.callback.handler.class", kNoLoginClasses},
     {"sasl.login.class", kNoLoginClasses},
     {"security.providers", kOnlyOpenSsl},
@@ -78,7 +87,7 @@ constexpr IgnoredSetting kIgnoredKeys[] = {
      "set log.message.timestamp.before.max.ms and log.message.timestamp.after.max.ms",
      kLongMaxText},
     {"metadata.log.dir", "the metadata is stored with the partitions, in log.dirs"},
-    {"remote.log.storage.system.enable", kNoTiers},
+    {"rsm.config.upload.rate.limit.", "set remote.log.manager.copy.max.bytes.per.second"},
     {"share.coordinator.state.topic.min.isr", kShareStateTopic, "1"},
     {"share.coordinator.state.topic.replication.factor", kShareStateTopic, "1"},
     // Monitoring.

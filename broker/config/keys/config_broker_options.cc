@@ -4,6 +4,7 @@
 
 #include "broker/config/cleaner_settings.h"
 #include "broker/config/config_registry.h"
+#include "broker/config/config_tiering.h"
 #include "broker/config/peer_security.h"
 
 namespace garam {
@@ -381,7 +382,7 @@ std::span<const ConfigOption> BrokerOptions() {
     auto* const options =
         new std::vector<ConfigOption>(kBrokerOptions.begin(), kBrokerOptions.end());
     for (const std::span<const ConfigOption> more :
-         {ShareOptions(), SecurityOptions(), PeerSecurityOptions()}) {
+         {ShareOptions(), SecurityOptions(), PeerSecurityOptions(), TieringOptions()}) {
       options->insert(options->end(), more.begin(), more.end());
     }
     return options;

@@ -7,7 +7,7 @@
 namespace garam {
 namespace {
 
-constexpr std::array<std::string_view, 214> kKeys = {
+constexpr std::array<std::string_view, 207> kKeys = {
     "add.partitions.to.txn.retry.backoff.ms",
     "alter.log.dirs.replication.quota.window.num",
     "alter.log.dirs.replication.quota.window.size.seconds",
@@ -116,22 +116,16 @@ constexpr std::array<std::string_view, 214> kKeys = {
     "queued.max.requests",
     "quota.consumer.default",
     "quota.producer.default",
-    "remote.fetch.max.wait.ms",
-    "remote.list.offsets.request.timeout.ms",
     "remote.log.index.file.cache.total.size.bytes",
     "remote.log.index.file.cache.ttl.ms",
     "remote.log.manager.copier.thread.pool.size",
-    "remote.log.manager.copy.max.bytes.per.second",
     "remote.log.manager.copy.quota.window.num",
     "remote.log.manager.copy.quota.window.size.seconds",
     "remote.log.manager.expiration.thread.pool.size",
-    "remote.log.manager.fetch.max.bytes.per.second",
     "remote.log.manager.fetch.quota.window.num",
     "remote.log.manager.fetch.quota.window.size.seconds",
     "remote.log.manager.follower.thread.pool.size",
     "remote.log.manager.task.interval.ms",
-    "remote.log.manager.task.retry.backoff.max.ms",
-    "remote.log.manager.task.retry.backoff.ms",
     "remote.log.manager.task.retry.jitter",
     "remote.log.manager.thread.pool.size",
     "remote.log.metadata.custom.metadata.max.bytes",
@@ -144,7 +138,6 @@ constexpr std::array<std::string_view, 214> kKeys = {
     "remote.log.storage.manager.class.name",
     "remote.log.storage.manager.class.path",
     "remote.log.storage.manager.impl.prefix",
-    "remote.log.storage.system.enable",
     "replica.fetch.backoff.ms",
     "replica.fetch.max.bytes",
     "replica.fetch.min.bytes",

@@ -31,6 +31,11 @@ constexpr std::array kDynamicBrokerKeys = {
     std::string_view("log.cleaner.io.max.bytes.per.second"),
     std::string_view("log.cleaner.threads"),
     std::string_view("producer.id.expiration.ms"),
+    // As in Kafka, these are accepted at run time, but only their static values have an effect.
+    std::string_view("remote.fetch.max.wait.ms"),
+    std::string_view("remote.list.offsets.request.timeout.ms"),
+    std::string_view("remote.log.manager.copy.max.bytes.per.second"),
+    std::string_view("remote.log.manager.fetch.max.bytes.per.second"),
     // As in Kafka, these are accepted for one broker. Only the stores change at run time, and only
     // with the prefix of a listener (dynamic_tls.h).
     std::string_view("sasl.enabled.mechanisms"),
@@ -72,13 +77,9 @@ constexpr std::array kRunningOptions = {
     OnlyStored("num.network.threads", kInt, "3", 1),
     OnlyStored("num.recovery.threads.per.data.dir", kInt, "2", 1),
     OnlyStored("num.replica.fetchers", kInt, "1", 1),
-    OnlyStored("remote.fetch.max.wait.ms", kInt, "500", 1),
-    OnlyStored("remote.list.offsets.request.timeout.ms", kLong, "30000", 1),
     OnlyStored("remote.log.index.file.cache.total.size.bytes", kLong, "1073741824", 1),
     OnlyStored("remote.log.manager.copier.thread.pool.size", kInt, "10", 1),
-    OnlyStored("remote.log.manager.copy.max.bytes.per.second", kLong, "9223372036854775807", 1),
     OnlyStored("remote.log.manager.expiration.thread.pool.size", kInt, "10", 1),
-    OnlyStored("remote.log.manager.fetch.max.bytes.per.second", kLong, "9223372036854775807", 1),
     OnlyStored("remote.log.manager.follower.thread.pool.size", kInt, "2", 1),
     OnlyStored("remote.log.reader.threads", kInt, "10", 1),
     OnlyStored("replica.alter.log.dirs.io.max.bytes.per.second", kLong, "9223372036854775807", 0),

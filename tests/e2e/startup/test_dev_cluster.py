@@ -12,6 +12,7 @@ import urllib.error
 import urllib.request
 
 import pytest
+from confluent_kafka.admin import AdminClient, NewTopic
 
 from support import kcat
 from support.cluster import PATIENCE, eventually
@@ -127,6 +128,17 @@ def test_a_secured_cluster_prints_working_settings_and_stays_secured(dev):
     dev.ok("--stop")
     dev.ok("--detach")
     assert kcat.run("-C", *login, "-t", "t", "-o", "beginning", "-e", "-q") == b"one\n"
+
+
+def test_a_tiered_cluster_uploads_to_its_directory_and_stays_tiered(dev):
+    dev.ok("--port", dev.port, "--brokers", 1, "--tiered", "--detach")
+    dev.ok("--stop")
+    dev.ok("--detach", "--set", "garam.remote.roll.ms=1", "--set", "log.retention.check.interval.ms=100")
+    admin = AdminClient({"bootstrap.servers": f"{HOST}:{dev.port}"})
+    admin.create_topics([NewTopic("t", 1, config={"remote.storage.enable": "true"})])["t"].result()
+    kcat.run("-P", "-b", f"{HOST}:{dev.port}", "-t", "t", stdin=b"a tiered record\n")
+    eventually(lambda: any(b"a tiered record" in path.read_bytes() for path in dev.data.glob("objects/*/*/*/*")),
+               what="the record is in an object")
 
 
 def as_from_a_terminal():
