@@ -1,0 +1,134 @@
+"""Tiered topics on an S3 server that fails."""
+import concurrent.futures
+
+import pytest
+
+from support import tiering
+from support.cluster import await_line, eventually
+from support.object_stores import SECRET_KEY, MockS3, SeaweedFs
+from support.tiering import EARLIEST, EARLIEST_LOCAL, KAFKA_STORAGE_ERROR, TIERED
+from tools.cluster.ports import HOST, free_ports
+
+TOPIC = "history"
+
+
+@pytest.fixture
+def store():
+    with MockS3() as started:
+        yield started
+
+
+@pytest.fixture
+def alone(make_cluster, store):
+    """One broker whose topic has 55 records, 30 of which are only remote."""
+    cluster = make_cluster(1, {**tiering.PROMPT, **store.settings(),
+                               "garam.http.listener": f"{HOST}:{free_ports(1)[0]}"}).start()
+    cluster.create_topic(TOPIC, 1, configs=TIERED)
+    tiering.write(cluster, TOPIC, range(55))
+    eventually(lambda: tiering.offset_of(cluster, TOPIC, tiering.LATEST_TIERED) == 49, what="the uploads")
+    tiering.await_local_start(cluster, TOPIC, 30)
+    return cluster
+
+
+def metric(cluster, name):
+    lines = [line for line in cluster.admin(1, "/metrics")[1].splitlines() if line.startswith(f'{name}{{topic="')]
+    return sum(float(line.split()[-1]) for line in lines)
+
+
+def await_storage_error(cluster, offset):
+    def fails():
+        with cluster.connect_leader(TOPIC) as connection:
+            fetched = connection.fetch(TOPIC, 0, offset)
+        assert not fetched.data and fetched.error in (0, KAFKA_STORAGE_ERROR)
+        return fetched.error
+
+    eventually(fails, 60, "KAFKA_STORAGE_ERROR")
+
+
+@pytest.mark.parametrize("fault", ["down", "wrong key"])
+def test_producers_continue_and_consumers_keep_their_position(alone, store, fault):
+    if fault == "down":
+        store.stop()
+    else:
+        store.secret = "rotated"
+    consumer = tiering.consumer_of(alone, TOPIC)
+    tiering.write(alone, TOPIC, range(55, 105))
+    await_storage_error(alone, 0)
+    await_line(alone[1], "refused" if fault == "down" else "SignatureDoesNotMatch")
+    eventually(lambda: metric(alone, "kafka_server_brokertopicmetrics_remotecopylagsegments") == 5, what="the lag")
+    assert metric(alone, "garam_remote_failing_operations") > 0
+    assert (tiering.offset_of(alone, TOPIC, EARLIEST), tiering.offset_of(alone, TOPIC, EARLIEST_LOCAL)) == (0, 30)
+    assert SECRET_KEY not in alone[1].log_text()
+
+    store.secret = SECRET_KEY
+    if fault == "down":
+        store.start()
+    assert tiering.take(consumer, 105) == list(range(105))
+    consumer.close()
+    tiering.await_local_start(alone, TOPIC, 80)
+    eventually(lambda: metric(alone, "garam_remote_failing_operations") == 0, 60, "no failing operations")
+    eventually(lambda: metric(alone, "kafka_server_brokertopicmetrics_remotelogsizebytes") // 1e6 == 10, what="the size")
+
+
+def test_a_damaged_object_is_named_and_served_once_it_is_repaired(alone, store):
+    key = tiering.segments_in(store.keys())[1]
+    store.corrupt(key, 1000)
+    consumer = tiering.consumer_of(alone, TOPIC)
+    assert tiering.take(consumer, 10) == list(range(10))
+    await_storage_error(alone, 10)
+    await_line(alone[1], f"{key} is damaged")
+    store.corrupt(key, 1000)
+    assert tiering.take(consumer, 45) == list(range(10, 55))
+    consumer.close()
+
+
+def test_a_broker_stops_while_its_requests_hang(alone, store):
+    store.hang()
+    before = store.requests.copy()
+    tiering.write(alone, TOPIC, range(55, 75))
+    with alone.connect_leader(TOPIC) as connection:
+        assert not connection.fetch(TOPIC, 0, 0).data
+    eventually(lambda: (store.requests - before).total() >= 2, what="an upload and a read hang")
+    assert alone[1].terminate(20) == 0
+
+
+def test_two_clusters_with_one_id_share_a_bucket(make_cluster, store):
+    settings = {**tiering.PROMPT, **store.settings(), "garam.cluster.id": "AAECAwQFBgcICQoLDA0ODw"}
+    first, second = (make_cluster(1, settings).start() for _ in range(2))
+    for cluster, numbers in ((first, range(45)), (second, range(100, 145))):
+        cluster.create_topic(TOPIC, 1, configs=TIERED)
+        tiering.write(cluster, TOPIC, numbers)
+        tiering.await_local_start(cluster, TOPIC, 20)
+
+    def clusters():
+        return {key.partition("/")[0] for key in tiering.segments_in(store.keys())}
+
+    assert len(clusters()) == 2
+    with first[1].connect() as connection:
+        connection.delete_topic(TOPIC)
+    eventually(lambda: len(clusters()) == 1, what="the deletion")
+    assert tiering.read(second, TOPIC, 45) == list(range(100, 145))
+
+
+@pytest.mark.extended
+def test_seaweedfs_and_the_leader_are_killed_under_load(make_cluster, tmp_path):
+    with SeaweedFs(tmp_path / "seaweedfs") as store, concurrent.futures.ThreadPoolExecutor() as pool:
+        cluster = make_cluster(3, {**tiering.PROMPT, **store.settings()}).start()
+        cluster.create_topic(TOPIC, 1, configs=TIERED)
+        tiering.write(cluster, TOPIC, range(200))
+        tiering.await_local_start(cluster, TOPIC, 100)
+        consumer = tiering.consumer_of(cluster, TOPIC, **{"queued.max.messages.kbytes": 1000})
+        assert tiering.take(consumer, 20) == list(range(20))
+        writes = pool.submit(tiering.write, cluster, TOPIC, range(200, 600))
+        eventually(lambda: tiering.offset_of(cluster, TOPIC, tiering.LATEST_TIERED) > 220, 60, "further uploads")
+        store.stop()
+        cluster.leader(TOPIC).kill()
+        writes.result()
+        store.start()
+        assert tiering.take(consumer, 580, 120) == list(range(20, 600))
+        consumer.close()
+        tiering.await_local_start(cluster, TOPIC, 570)
+        assert tiering.read(cluster, TOPIC, 600) == list(range(600))
+        with cluster.running()[0].connect() as connection:
+            connection.delete_topic(TOPIC)
+        eventually(lambda: not tiering.segments_in(store.keys()), 60, "the deletion of the objects", pause=0.5)
