@@ -155,3 +155,9 @@ garam_corpus(
   DEPENDS make_formats_corpus.py make_sasl_corpus.py)
 garam_fuzzer(avro_fuzzer SOURCES avro_fuzzer.cc DEPS garam_formats)
 garam_fuzzer(protobuf_fuzzer SOURCES protobuf_fuzzer.cc DEPS garam_formats)
+
+garam_corpus(
+  FOR s3_response_fuzzer
+  COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/make_s3_corpus.py
+  DEPENDS make_s3_corpus.py make_sasl_corpus.py)
+garam_fuzzer(s3_response_fuzzer SOURCES s3_response_fuzzer.cc DEPS garam_stores)

@@ -274,7 +274,7 @@ def seaweedfs_program():
 class SeaweedFs(S3Server):
     """Only for tests that are marked `extended`. stop() kills it, and start() keeps its objects.
 
-    The first start takes a few seconds, and a later one over twenty.
+    A start takes over twenty seconds, because a new master waits for its volume servers.
     """
 
     SERVICES = ("s3", "master", "volume", "filer")
@@ -298,9 +298,7 @@ class SeaweedFs(S3Server):
         # It gets none of the user's variables and configuration files.
         environment = {"PATH": os.environ["PATH"], "HOME": str(self.directory), "TMPDIR": str(self.directory),
                        "AWS_ACCESS_KEY_ID": ACCESS_KEY_ID, "AWS_SECRET_ACCESS_KEY": SECRET_KEY,
-                       "AWS_EC2_METADATA_DISABLED": "true",
-                       # With more volumes at once, uploads would stall for the server's first 15 seconds.
-                       "WEED_MASTER_VOLUME_GROWTH_COPY_1": "1"}
+                       "AWS_EC2_METADATA_DISABLED": "true"}
         with open(self.directory / "log", "ab") as log:
             self.process = subprocess.Popen(command, cwd=self.directory, env=environment, stdin=subprocess.DEVNULL,
                                             stdout=log, stderr=log)
@@ -311,8 +309,8 @@ class SeaweedFs(S3Server):
         assert self.process.poll() is None, (self.directory / "log").read_text()[-4000:]
         try:
             self.request("PUT", f"/{BUCKET}")
-            # A small object would stay in the filer, and so prove nothing about the volume server.
-            return (self.request("PUT", f"/{BUCKET}/ready", bytes(1 << 16))[0] == 200
+            # An object of one chunk can be stored before that wait begins.
+            return (self.request("PUT", f"/{BUCKET}/ready", bytes(24 << 20))[0] == 200
                     and self.request("DELETE", f"/{BUCKET}/ready")[0] == 204)
         except OSError:
             return False
