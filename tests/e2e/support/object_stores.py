@@ -284,7 +284,7 @@ class SeaweedFs(S3Server):
         self.directory = directory
         # Each gRPC port would otherwise be 10,000 above its HTTP port, outside this process's block.
         names = [f"{service}.{port}" for service in self.SERVICES for port in ("port", "port.grpc")]
-        self.ports = dict(zip(names, free_ports(len(names))))
+        self.ports = dict(zip(names, free_ports(len(names)), strict=True))
         self.port = self.ports["s3.port"]
         self.process = None
 
