@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "broker/partition/partition_reader.h"
-#include "broker/partition/tiering/tiering.h"
+#include "broker/partition/remote_reads.h"
 #include "broker/replica/shard.h"
 #include "common/records/record_batch.h"
 #include "common/status.h"
@@ -86,17 +86,16 @@ void OffsetSearch::FindMaxTimestamp(Isolation isolation, Done done) {
                                                const absl::StatusOr<FoundOffset>& local) mutable {
     if (!local.ok() || !context_.IsRemote(Offset(0))) return std::move(done)(local);
     const storage::TierStatePtr& tier = context_.replica.log().tier();
-    if (context_.tiering == nullptr || tier == nullptr) return std::move(done)(LeaderIsNew());
+    if (context_.remote == nullptr || tier == nullptr) return std::move(done)(LeaderIsNew());
     if (local->timestamp_ms > tier->remote_time_ms) return std::move(done)(local);
-    context_.tiering->search().FindMaxTimestamp(
-        [this, isolation, local,
-         done = std::move(done)](const absl::StatusOr<RemoteSearch::Result>& remote) mutable {
-          if (!remote.ok()) return std::move(done)(remote.status());
-          if (remote->timestamp_ms < std::max<int64_t>(0, local->timestamp_ms)) {
-            return std::move(done)(local);
-          }
-          SearchFrom(Offset(0), remote->timestamp_ms, isolation, std::move(done));
-        });
+    context_.remote->FindMaxTimestamp([this, isolation, local, done = std::move(done)](
+                                          const absl::StatusOr<RemoteFound>& remote) mutable {
+      if (!remote.ok()) return std::move(done)(remote.status());
+      if (remote->timestamp_ms < std::max<int64_t>(0, local->timestamp_ms)) {
+        return std::move(done)(local);
+      }
+      SearchFrom(Offset(0), remote->timestamp_ms, isolation, std::move(done));
+    });
   });
 }
 
@@ -132,11 +131,10 @@ void OffsetSearch::FindRecord(Offset from, Done done) {
   if (!context_.IsRemote(from)) {
     return SearchFrom(from, kAnyDataRecord, Isolation::kReadUncommitted, std::move(done));
   }
-  if (context_.tiering == nullptr) return std::move(done)(LeaderIsNew());
+  if (context_.remote == nullptr) return std::move(done)(LeaderIsNew());
   from = std::max(from, context_.replica.log().start_offset());
-  context_.tiering->search().EstimateTimestamp(
-      from,
-      [from, done = std::move(done)](const absl::StatusOr<RemoteSearch::Result>& found) mutable {
+  context_.remote->EstimateTimestamp(
+      from, [from, done = std::move(done)](const absl::StatusOr<RemoteFound>& found) mutable {
         if (!found.ok()) return std::move(done)(found.status());
         std::move(done)(FoundOffset{from, found->timestamp_ms});
       });
@@ -163,11 +161,11 @@ void OffsetSearch::SearchFrom(Offset from, int64_t timestamp_ms, Isolation isola
 }
 
 void OffsetSearch::SearchRemote(Offset from, int64_t timestamp_ms, Isolation isolation, Done done) {
-  if (context_.tiering == nullptr) return std::move(done)(LeaderIsNew());
-  context_.tiering->search().FindBatch(
+  if (context_.remote == nullptr) return std::move(done)(LeaderIsNew());
+  context_.remote->FindBatch(
       timestamp_ms, from,
       [this, from, timestamp_ms, isolation,
-       done = std::move(done)](const absl::StatusOr<RemoteSearch::Result>& found) mutable {
+       done = std::move(done)](const absl::StatusOr<RemoteFound>& found) mutable {
         if (!found.ok()) return std::move(done)(found.status());
         if (!found->batch) {
           return SearchFrom(found->searched_until, timestamp_ms, isolation, std::move(done));

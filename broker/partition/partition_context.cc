@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "broker/partition/tiering/tier_decisions.h"
 #include "common/status.h"
 #include "coordinator/metadata/controller/replica_view.h"
 
@@ -49,7 +48,7 @@ absl::Status PartitionContext::CheckReadable(std::optional<Term> current_leader_
 TermRows PartitionContext::Epochs() const {
   const storage::Log& log = replica.log();
   if (log.tier() == nullptr || !log.tier()->has_remote_only()) return log.terms();
-  return AllEpochs(*log.tier(), log.terms());
+  return log.tier()->EpochsWith(log.terms());
 }
 
 absl::Status PartitionContext::HungDiskError() const {

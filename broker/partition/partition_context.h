@@ -4,7 +4,7 @@
 //
 // Threads:   the partition's shard.
 // Ownership: DataPartition owns it and the parts. Only DataPartition changes `config`, `open`
-//            and `tiering`.
+//            and `remote`.
 #pragma once
 
 #include <cstdint>
@@ -24,8 +24,8 @@
 
 namespace garam {
 
+class RemoteReads;
 class Shard;
-class Tiering;
 
 struct PartitionIdentity {
   TopicId topic_id;
@@ -75,9 +75,9 @@ struct PartitionContext {
   Replica replica;
   LogOffsets offsets;
   DiskWaiters disk_waiters;
-  Tiering* tiering = nullptr;  // Null unless the partition is open, and is or was tiered.
-  bool open = false;           // The replica has its log, and the partition is not being stopped.
-  std::set<NodeId> missing;    // The brokers whose absence makes this replica read-only.
+  RemoteReads* remote = nullptr;  // Null unless the partition is open, and is or was tiered.
+  bool open = false;         // The replica has its log, and the partition is not being stopped.
+  std::set<NodeId> missing;  // The brokers whose absence makes this replica read-only.
 };
 
 absl::Status NotLeader();

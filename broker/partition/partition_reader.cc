@@ -4,7 +4,7 @@
 #include <limits>
 #include <utility>
 
-#include "broker/partition/tiering/tiering.h"
+#include "broker/partition/remote_reads.h"
 #include "broker/replica/shard.h"
 #include "common/check.h"
 #include "common/records/record_batch.h"
@@ -196,8 +196,8 @@ void PartitionReader::Read(const ReadSpec& spec,
 
 absl::StatusOr<ReadResult> PartitionReader::ReadRemote(const ReadSpec& spec, Offset end,
                                                        ReadResult result) {
-  if (context_.tiering == nullptr) return result;
-  RETURN_IF_ERROR(context_.tiering->fetches().Read(spec, end, result));
+  if (context_.remote == nullptr) return result;
+  RETURN_IF_ERROR(context_.remote->Read(spec, end, result));
   context_.identity.traffic->bytes_out.Add(result.bytes);
   return result;
 }
@@ -271,7 +271,7 @@ absl::StatusOr<ReadForecast> PartitionReader::Forecast(const ReadSpec& spec) con
   forecast.urgent = diverging.has_value() || PreferredReadReplica(spec) != kNoNode;
   if (forecast.urgent || spec.from >= end) return forecast;
   if (context_.IsRemote(spec.from)) {
-    if (context_.tiering != nullptr) return context_.tiering->fetches().Forecast(spec, end);
+    if (context_.remote != nullptr) return context_.remote->Forecast(spec, end);
   } else if (tail_.Covers(spec.from)) {
     forecast.bytes = tail_.BytesToRead(spec.from, end, spec.bytes_max, spec.first_batch_whole);
   } else {

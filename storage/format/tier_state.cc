@@ -44,6 +44,16 @@ void TierState::AdvanceStart(Offset to) {
   epochs = TermRows(std::vector<TermRow>(first, rows.end()));
 }
 
+TermRows TierState::EpochsWith(const TermRows& local) const {
+  TermRows all = epochs;
+  for (const TermRow& row : local.rows()) {
+    if (all.rows().empty() || all.rows().back().term < row.term) {
+      all.Append(row.term, row.first_index, row.first_offset);
+    }
+  }
+  return all;
+}
+
 std::string EncodeTierState(const TierState& state) {
   std::string payload;
   ByteWriter writer(payload);

@@ -80,7 +80,7 @@ void DataPartition::Stop(const absl::Status& reason, Task closed) {
   UpdateLeaderless();
   if (groups_ != nullptr) groups_->Stop();
   if (transactions_ != nullptr) transactions_->Stop();
-  context_.tiering = nullptr;
+  context_.remote = nullptr;
   if (const std::unique_ptr<Tiering> tiering = std::move(tiering_)) tiering->Stop(reason);
   writer_.Fail(reason);
   reader_.Wake(0);
@@ -92,7 +92,7 @@ void DataPartition::Stop(const absl::Status& reason, Task closed) {
 }
 
 void DataPartition::Abandon() {
-  context_.tiering = nullptr;
+  context_.remote = nullptr;
   tiering_.reset();
   closing_.reset();
 }
@@ -103,7 +103,7 @@ void DataPartition::StartTieringIfNeeded() {
   }
   tiering_ = std::make_unique<Tiering>(context_, events_.remote, leadership_, producers_, writer_,
                                        [this] { reader_.Wake(kRecount); });
-  context_.tiering = tiering_.get();
+  context_.remote = tiering_.get();
 }
 
 void DataPartition::CloseReplica(Task closed) {

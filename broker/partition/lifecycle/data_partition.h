@@ -39,6 +39,7 @@
 namespace garam {
 
 class RemoteStorage;
+class Tiering;
 
 class DataPartition final : public Partition,
                             public ReplicaEvents,

@@ -18,9 +18,8 @@ class RemoteFetches {
  public:
   RemoteFetches(const TierContext& context, RemoteBlocks& blocks, std::function<void()> wake);
 
-  // `end` is where the fetch's isolation level ends.
+  // See RemoteReads.
   ReadForecast Forecast(const ReadSpec& spec, Offset end);
-  // Adds the records that are in memory to `result`.
   absl::Status Read(const ReadSpec& spec, Offset end, ReadResult& result);
 
  private:

@@ -32,7 +32,7 @@ RemoteSearch::Id RemoteSearch::Begin(Duration timeout, int64_t timestamp_ms, Don
   return id;
 }
 
-void RemoteSearch::End(Id id, absl::StatusOr<Result> result) {
+void RemoteSearch::End(Id id, absl::StatusOr<RemoteFound> result) {
   auto search = searches_.extract(id);
   context_.executor().Cancel(search.mapped().timer);
   if (search.mapped().done) std::move(search.mapped().done)(std::move(result));
@@ -61,7 +61,8 @@ void RemoteSearch::Continue(Id id, Offset from, void (RemoteSearch::*step)(Id, O
     if (search == searches_.end()) return;
     const Offset next = std::max(from, context_.log().start_offset());
     if (next >= context_.log().local_start_offset() || !search->second.done) {
-      return End(id, Result{.timestamp_ms = search->second.timestamp_ms, .searched_until = next});
+      return End(id,
+                 RemoteFound{.timestamp_ms = search->second.timestamp_ms, .searched_until = next});
     }
     if (context_.state() == nullptr || next >= context_.state()->end) {
       return End(id, MakeError(Errc::kLeaderNotReady, "the remote segments are not known yet"));
@@ -99,7 +100,7 @@ void RemoteSearch::SearchSegment(Id id, Offset from) {
     const Offset end = block->info().end;
     std::optional<Bytes> batch = block->FindByTimestamp(timestamp_ms, from, end);
     blocks_.OnRead(*block, from);
-    if (batch) return End(id, Result{.batch = std::move(batch)});
+    if (batch) return End(id, RemoteFound{.batch = std::move(batch)});
     Continue(id, end, &RemoteSearch::SearchListing);
   };
   index_.Find(from, Step(id, from, [=, this](const RemoteIndex::Segment& segment) {
@@ -155,10 +156,10 @@ void RemoteSearch::EstimateTimestamp(Offset offset, Done done) {
   }
   const Id id = Begin(kEstimateTimeout, -1, std::move(done));
   if (!searches_.contains(id)) return;
-  index_.Find(offset, Step(id, offset, [this, id, offset](const RemoteIndex::Segment& segment) {
-                End(id,
-                    Result{.timestamp_ms = segment.trailer->BlockOf(offset).first_timestamp_ms});
-              }));
+  index_.Find(
+      offset, Step(id, offset, [this, id, offset](const RemoteIndex::Segment& segment) {
+        End(id, RemoteFound{.timestamp_ms = segment.trailer->BlockOf(offset).first_timestamp_ms});
+      }));
 }
 
 }  // namespace garam

@@ -2,8 +2,7 @@
 //
 // Threads:   the partition's shard. A callback may run before its call returns.
 // Ownership: a part of Tiering. Call Stop before destroying it.
-// Errors:    kStorage; kTimedOut if the store is slow, in which case a retry finds the listings and
-//            blocks that have arrived meanwhile.
+// Errors:    see RemoteReads.
 #pragma once
 
 #include <cstdint>
@@ -11,29 +10,21 @@
 #include <memory>
 #include <optional>
 
-#include "broker/partition/partition.h"
+#include "broker/partition/remote_reads.h"
 #include "broker/partition/tiering/remote_blocks.h"
 
 namespace garam {
 
 class RemoteSearch {
  public:
-  struct Result {
-    std::optional<Bytes> batch{};
-    int64_t timestamp_ms = -1;
-    Offset searched_until{};  // The search has covered the offsets below this one.
-  };
-  using Done = absl::AnyInvocable<void(absl::StatusOr<Result>) &&>;
+  using Done = RemoteReads::SearchDone;
 
   RemoteSearch(const TierContext& context, RemoteIndex& index, RemoteBlocks& blocks)
       : context_(context), index_(index), blocks_(blocks) {}
 
-  // Gives the first batch from `from` on whose largest timestamp is at least `timestamp_ms`.
+  // See RemoteReads.
   void FindBatch(int64_t timestamp_ms, Offset from, Done done);
-  // Gives the largest timestamp, and no batch.
   void FindMaxTimestamp(Done done);
-  // Gives the first timestamp of the block that has `offset`, without downloading the block. It
-  // waits only briefly, because a scrape of the metrics waits for it.
   void EstimateTimestamp(Offset offset, Done done);
 
   // Fails the running searches.
@@ -48,7 +39,7 @@ class RemoteSearch {
   };
 
   Id Begin(Duration timeout, int64_t timestamp_ms, Done done);
-  void End(Id id, absl::StatusOr<Result> result);
+  void End(Id id, absl::StatusOr<RemoteFound> result);
   // Wraps `next`, which continues a search with the value of a successful step at `offset`.
   template <class Next>
   auto Step(Id id, Offset offset, Next next);

@@ -138,14 +138,4 @@ std::vector<SegmentInfo> RemoteOnlySegments(const TierState& state,
   return segments;
 }
 
-TermRows AllEpochs(const TierState& state, const TermRows& local) {
-  TermRows all = state.epochs;
-  for (const TermRow& row : local.rows()) {
-    if (all.rows().empty() || all.rows().back().term < row.term) {
-      all.Append(row.term, row.first_index, row.first_offset);
-    }
-  }
-  return all;
-}
-
 }  // namespace garam

@@ -54,7 +54,4 @@ std::vector<storage::SegmentInfo> RemoteOnlySegments(const storage::TierState& s
                                                      std::span<const storage::RemoteSegment> listed,
                                                      LocalSegments local);
 
-// The leader epochs of the remote and the local records.
-TermRows AllEpochs(const storage::TierState& state, const TermRows& local);
-
 }  // namespace garam

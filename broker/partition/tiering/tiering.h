@@ -19,7 +19,7 @@
 
 namespace garam {
 
-class Tiering {
+class Tiering final : public RemoteReads {
  public:
   // `wake` runs when a download has ended.
   Tiering(PartitionContext& partition, const std::shared_ptr<RemoteStorage>& remote,
@@ -34,8 +34,19 @@ class Tiering {
         fetches_(context_, blocks_, std::move(wake)),
         search_(context_, index_, blocks_) {}
 
-  RemoteFetches& fetches() { return fetches_; }
-  RemoteSearch& search() { return search_; }
+  ReadForecast Forecast(const ReadSpec& spec, Offset end) override {
+    return fetches_.Forecast(spec, end);
+  }
+  absl::Status Read(const ReadSpec& spec, Offset end, ReadResult& result) override {
+    return fetches_.Read(spec, end, result);
+  }
+  void FindBatch(int64_t timestamp_ms, Offset from, SearchDone done) override {
+    search_.FindBatch(timestamp_ms, from, std::move(done));
+  }
+  void FindMaxTimestamp(SearchDone done) override { search_.FindMaxTimestamp(std::move(done)); }
+  void EstimateTimestamp(Offset offset, SearchDone done) override {
+    search_.EstimateTimestamp(offset, std::move(done));
+  }
 
   // Call it after each change of the log, the commit index or the configuration.
   void OnProgress() {

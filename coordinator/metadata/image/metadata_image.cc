@@ -117,12 +117,8 @@ absl::Status MetadataImage::Change(const metadata::Command& command, Applied& ap
       RETURN_IF_ERROR(Create(command.create_topic()));
       applied.changed_topics.push_back(TopicId::FromRaw(command.create_topic().id()));
       return absl::OkStatus();
-    case metadata::Command::kDeleteTopic: {
-      ASSIGN_OR_RETURN(const TopicId id, TopicIdFromProto(command.delete_topic().id()));
-      RETURN_IF_ERROR(Delete(id));
-      applied.changed_topics.push_back(id);
-      return absl::OkStatus();
-    }
+    case metadata::Command::kDeleteTopic:
+      return Delete(command.delete_topic().id(), applied);
     case metadata::Command::kChangeReplicas: {
       ASSIGN_OR_RETURN(const TopicId id, Change(command.change_replicas()));
       applied.changed_topics.push_back(id);
@@ -384,12 +380,14 @@ void MetadataImage::Change(const metadata::SetResourceConfigs& command) {
       set.empty() ? configs.Erase(command.name()) : configs.Set(command.name(), std::move(set));
 }
 
-absl::Status MetadataImage::Delete(const TopicId& id) {
+absl::Status MetadataImage::Delete(const std::string& raw_id, Applied& applied) {
+  ASSIGN_OR_RETURN(const TopicId id, TopicIdFromProto(raw_id));
   const std::shared_ptr<const TopicImage> topic = FindTopic(id);
   if (topic == nullptr) {
     return MakeError(Errc::kUnknownTopicId, "This server does not host this topic ID.");
   }
   topics_.Erase(*topic);
+  applied.changed_topics.push_back(id);
   if (tiered_topics_.Find(id) != nullptr) {
     tiered_topics_ = tiered_topics_.Erase(id);
     deleted_tiered_topics_ = deleted_tiered_topics_.Set(id, {});

@@ -230,7 +230,7 @@ class MetadataImage {
   absl::Status Unregister(NodeId node, Incarnation incarnation);
   absl::Status Replace(const metadata::ReplaceVoter& command);
   absl::Status Create(const metadata::CreateTopic& command);
-  absl::Status Delete(const TopicId& id);
+  absl::Status Delete(const std::string& raw_id, Applied& applied);
   absl::Status ForgetTiered(const std::string& raw_id);
   absl::Status CheckNew(const std::vector<PartitionImage>& partitions) const;
   absl::Status Change(const metadata::AlterTopic& command, Applied& applied);

@@ -74,18 +74,30 @@ class S3Server:
         return {"AWS_ENDPOINT_URL_S3": self.url, "AWS_REGION": REGION, "AWS_ACCESS_KEY_ID": ACCESS_KEY_ID,
                 "AWS_SECRET_ACCESS_KEY": SECRET_KEY, "AWS_SESSION_TOKEN": ""}
 
-    def request(self, method, target, body=b""):
-        """Sends a signed request, and returns its status and body."""
+    @contextlib.contextmanager
+    def _response(self, method, target, body=b"", port=None):
         now = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
-        headers = {"host": f"{HOST}:{self.port}", "x-amz-content-sha256": hashlib.sha256(body).hexdigest(),
+        port = port or self.port
+        headers = {"host": f"{HOST}:{port}", "x-amz-content-sha256": hashlib.sha256(body).hexdigest(),
                    "x-amz-date": now}
         headers["authorization"] = (
             f"AWS4-HMAC-SHA256 Credential={ACCESS_KEY_ID}/{now[:8]}/{REGION}/s3/aws4_request, "
             f"SignedHeaders={';'.join(headers)}, Signature={signature_of(method, target, headers)}")
-        with contextlib.closing(http.client.HTTPConnection(HOST, self.port, timeout=60)) as connection:
+        with contextlib.closing(http.client.HTTPConnection(HOST, port, timeout=60)) as connection:
             connection.request(method, target, body, headers)
-            response = connection.getresponse()
+            yield connection.getresponse()
+
+    def request(self, method, target, body=b""):
+        """Sends a signed request, and returns its status and body."""
+        with self._response(method, target, body) as response:
             return response.status, response.read()
+
+    def download(self, key, port):
+        """Reads an object through a proxy's port without keeping it, and returns its size."""
+        buffer = bytearray(1 << 20)
+        with self._response("GET", f"/{BUCKET}/{key}", port=port) as response:
+            assert response.status == 200, response.read()
+            return sum(iter(lambda: response.readinto(buffer), 0))
 
 
 class S3Error(Exception):

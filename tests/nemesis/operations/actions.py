@@ -65,8 +65,15 @@ class Operator:
         self._await_full_round()
         if not any(site.workloads.catch_up() for _ in looks(FINISH_SECONDS, 0.3)):
             raise GaveUp(f"the cluster is healthy, but the groups do not finish: {'; '.join(site.workloads.failures)}")
+        if site.nodes.layout.tiered:
+            retried(site.client, "tier the last records", self._check_tiered)
         site.history.add(events.FinalRead(retried(site.client, "read the topics", site.client.read_all)))
         self.copies.last_backup()
+
+    def _check_tiered(self) -> None:
+        client = self.site.client
+        if client.local_start(PLAIN) < client.end(PLAIN):
+            raise Failed(f"{PLAIN} still has local records", 0)
 
     def _await_full_round(self) -> None:
         workloads = self.site.workloads

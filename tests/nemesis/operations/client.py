@@ -109,6 +109,11 @@ class Client:
             raise Failed(f"{api} for {topic} to broker {partition.leader}", code)
         return response
 
+    def local_start(self, topic: str) -> int:
+        response = self.call(topic, "ListOffsets", 8, replica_id=-1, topics=[
+            {"name": topic, "partitions": [{"current_leader_epoch": -1, "timestamp": -4}]}])
+        return int(response["topics"][0]["partitions"][0]["offset"])
+
     def end(self, topic: str) -> int:
         response = self.call(topic, "ListOffsets", 1, replica_id=-1, topics=[
             {"name": topic, "partitions": [{"timestamp": -1}]}])

@@ -83,7 +83,7 @@ class Nodes(dict[int, Node]):
         node.settings |= {"controller.quorum.voters": ",".join(voters),
                           "default.replication.factor": self.layout.replicas}
         if self.layout.tiered:
-            node.settings |= {**TIERED_SETTINGS, "rsm.config.storage.root": node.store}
+            node.settings |= {**TIERED_SETTINGS, "rsm.config.dir": node.store}
         if self.layout.fixed_id:
             node.settings["garam.cluster.id"] = CLUSTER_ID
         if self.layout.dedicated:
