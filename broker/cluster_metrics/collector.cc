@@ -104,8 +104,11 @@ void ClusterMetricsCollector::UpdateUnread(const Requests& requests, const Respo
       if (cached == unread_.end() || response.unread[i].end < Offset(0)) continue;
       cached->second.unread.end = response.unread[i].end;
       cached->second.unread.start = response.unread[i].start;
-      if (!positions[i].timed) continue;
-      cached->second.unread.timestamp_ms = response.unread[i].timestamp_ms;
+      int64_t& timestamp_ms = cached->second.unread.timestamp_ms;
+      // A known timestamp stays if the record cannot be read now.
+      const bool is_kept = response.unread[i].timestamp_ms < 0 && timestamp_ms != kNoUnreadRecord;
+      if (!positions[i].timed || is_kept) continue;
+      timestamp_ms = response.unread[i].timestamp_ms;
       cached->second.looked_up_at = now;
     }
   }

@@ -132,6 +132,7 @@ void LogCompaction::OnStep(const Step& did) {
   busy_ = false;
   if (abandoned_) return;
   if (stopped_) return End(absl::AbortedError("the partition is being closed"));
+  if (context_.config->remote_storage) return End(absl::AbortedError("the topic is tiered"));
   // The log has dropped a segment that was still to be read.
   if (absl::IsNotFound(did.status()))
     return End(absl::AbortedError("a segment was deleted during the compaction pass"));

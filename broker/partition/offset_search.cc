@@ -132,11 +132,11 @@ void OffsetSearch::FindRecord(Offset from, Done done) {
     return SearchFrom(from, kAnyDataRecord, Isolation::kReadUncommitted, std::move(done));
   }
   if (context_.remote == nullptr) return std::move(done)(LeaderIsNew());
-  from = std::max(from, context_.replica.log().start_offset());
   context_.remote->EstimateTimestamp(
-      from, [from, done = std::move(done)](const absl::StatusOr<RemoteFound>& found) mutable {
+      from, [this, done = std::move(done)](const absl::StatusOr<RemoteFound>& found) mutable {
         if (!found.ok()) return std::move(done)(found.status());
-        std::move(done)(FoundOffset{from, found->timestamp_ms});
+        if (!found->has_record) return FindRecord(found->searched_until, std::move(done));
+        std::move(done)(FoundOffset{found->searched_until, found->timestamp_ms});
       });
 }
 

@@ -68,6 +68,7 @@ struct ReadSpec {
   // it as a follower. Null: only the leader serves it.
   std::shared_ptr<const std::set<NodeId>> nearby{};
   bool accepts_range = false;  // See ReadResult::range.
+  bool may_repeat = false;     // The reader may use only some records, and ask for the rest again.
 };
 
 // What a read would find, without I/O.

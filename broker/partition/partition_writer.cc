@@ -45,6 +45,9 @@ absl::Status PartitionWriter::CheckProduce(size_t batch_bytes, Acks acks) const 
     return MakeError(Errc::kNotEnoughReplicas,
                      "fewer in-sync replicas than min.insync.replicas; start the missing brokers");
   }
+  if (is_awaiting_uploads_) {
+    return MakeError(Errc::kStorage, "the disk is nearly full, and segments wait for their upload");
+  }
   // One write at a time is accepted, because the disk may only be very slow.
   const raft::Core& core = context_.replica.core();
   if (acks != Acks::kNone && NeedsHungDisk() && core.durable_index() < core.last_index()) {

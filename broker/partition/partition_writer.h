@@ -50,6 +50,9 @@ class PartitionWriter {
   storage::TierStatePtr LatestTier() const;
   Offset LatestStart() const;
   bool HasUncommittedStart() const { return UncommittedStart() != nullptr; }
+  // While it is set, produce requests are rejected.
+  void SetAwaitingUploads(bool is_awaiting) { is_awaiting_uploads_ = is_awaiting; }
+  bool is_awaiting_uploads() const { return is_awaiting_uploads_; }
   // Proposes a tier state that is derived from LatestTier. Errors as Replica::Propose.
   absl::Status ProposeTier(storage::TierState state);
   // Appends an entry that makes every replica expire the producers whose last batch is below the
@@ -127,7 +130,8 @@ class PartitionWriter {
   storage::SegmentInfo planned_;
   LogIndex planned_through_;
   std::optional<storage::LogStartRow> proposed_start_;  // The last one of this term.
-  bool needs_hung_disk_ = false;                        // At the last OnProgress.
+  bool is_awaiting_uploads_ = false;
+  bool needs_hung_disk_ = false;  // At the last OnProgress.
 };
 
 }  // namespace garam

@@ -16,6 +16,7 @@ namespace garam {
 
 struct RemoteFound {
   std::optional<Bytes> batch{};
+  bool has_record = false;  // Only for EstimateTimestamp.
   int64_t timestamp_ms = -1;
   Offset searched_until{};  // The search has covered the offsets below this one.
 };
@@ -35,9 +36,9 @@ class RemoteReads {
   virtual void FindBatch(int64_t timestamp_ms, Offset from, SearchDone done) = 0;
   // Gives the largest timestamp, and no batch.
   virtual void FindMaxTimestamp(SearchDone done) = 0;
-  // Gives the first timestamp of the block that has `offset`, without downloading the block. It
-  // waits only briefly, because a scrape of the metrics waits for it.
-  virtual void EstimateTimestamp(Offset offset, SearchDone done) = 0;
+  // Gives the first timestamp of the block that has the next data record, without downloading the
+  // block. It waits only briefly, because a scrape of the metrics waits for it.
+  virtual void EstimateTimestamp(Offset from, SearchDone done) = 0;
 };
 
 }  // namespace garam

@@ -43,6 +43,7 @@ std::optional<ReadSpec> SharePartition::NextRead() const {
   if (!from) return std::nullopt;
   ReadSpec spec;
   spec.from = *from;
+  spec.may_repeat = true;
   if (settings->read_committed) spec.isolation = Isolation::kReadCommitted;
   spec.current_leader_epoch = loaded_->leader_epoch;
   return spec;

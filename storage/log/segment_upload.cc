@@ -16,6 +16,10 @@
 namespace garam::storage {
 namespace {
 
+BlockInfo EmptyBlock(int64_t position, Offset base) {
+  return {.position = position, .base = base, .end = base, .data_end = base};
+}
+
 // Collects the frames of a segment into blocks. A block ends after a batch, except for the last
 // one, which also has the frames after the segment's last batch.
 class BlockBuilder {
@@ -23,7 +27,7 @@ class BlockBuilder {
   BlockBuilder(const SealedSegment& segment, size_t block_bytes)
       : end_(segment.end.offset),
         block_bytes_(block_bytes),
-        blocks_{{.base = segment.header.base_offset, .end = segment.header.base_offset}} {}
+        blocks_{EmptyBlock(0, segment.header.base_offset)} {}
 
   void Add(std::string_view bytes) {
     blocks_.back().size += static_cast<uint32_t>(bytes.size());
@@ -35,14 +39,19 @@ class BlockBuilder {
     if (!frame.batch) return;
     const RecordBatchView batch(frame.at);
     BlockInfo& block = blocks_.back();
-    if (block.end == block.base) block.first_timestamp_ms = batch.base_timestamp_ms();
     block.end = batch.next_offset();
+    if (batch.record_count() > 0 && !batch.control()) {
+      if (block.data_end == block.base) {
+        block.first_timestamp_ms =
+            batch.log_append_time() ? batch.max_timestamp_ms() : batch.base_timestamp_ms();
+      }
+      block.data_end = block.end;
+    }
     if (batch.record_count() > 0) {
       block.max_timestamp_ms = std::max(block.max_timestamp_ms, batch.max_timestamp_ms());
     }
     if (block.size < block_bytes_ || block.end == end_) return;
-    blocks_.push_back(
-        {.position = block.position + block.size, .base = block.end, .end = block.end});
+    blocks_.push_back(EmptyBlock(block.position + block.size, block.end));
   }
 
   std::vector<BlockInfo> Take() { return std::move(blocks_); }

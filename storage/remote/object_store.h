@@ -66,6 +66,10 @@ class ObjectStore {
   virtual absl::Status Put(const std::string& key, ObjectBody& body) = 0;
   // Returns exactly `size` bytes, which is above 0. It fails if the object ends earlier.
   virtual absl::StatusOr<Bytes> Get(const std::string& key, int64_t position, size_t size) = 0;
+  // The same for a few bytes that must not wait for the limit on the download rate.
+  virtual absl::StatusOr<Bytes> GetUnpaced(const std::string& key, int64_t position, size_t size) {
+    return Get(key, position, size);
+  }
   // Lists up to `keys_max` keys that begin with `prefix` and are greater than `after`.
   virtual absl::StatusOr<ObjectPage> List(const std::string& prefix, const std::string& after,
                                           size_t keys_max) = 0;

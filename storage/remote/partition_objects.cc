@@ -74,8 +74,9 @@ absl::StatusOr<std::vector<StartMarker>> PartitionObjects::ListMarkers() const {
 }
 
 absl::StatusOr<Trailer> PartitionObjects::GetTrailer(const RemoteSegment& segment) const {
-  ASSIGN_OR_RETURN(const Bytes bytes, store_.Get(prefix_ + NameOf(segment), segment.segment_bytes,
-                                                 static_cast<size_t>(segment.trailer_bytes)));
+  ASSIGN_OR_RETURN(const Bytes bytes,
+                   store_.GetUnpaced(prefix_ + NameOf(segment), segment.segment_bytes,
+                                     static_cast<size_t>(segment.trailer_bytes)));
   std::optional<Trailer> trailer = DecodeTrailer(segment, bytes.view());
   if (!trailer) return Damaged(segment, segment.segment_bytes);
   return *std::move(trailer);

@@ -35,6 +35,7 @@ std::string EncodeTrailer(const Trailer& trailer) {
     writer.Put(block.size);
     writer.Put(block.checksum);
     writer.Put(block.end.value());
+    writer.Put(block.data_end.value());
     writer.Put(block.first_timestamp_ms);
     writer.Put(block.max_timestamp_ms);
   }
@@ -59,6 +60,7 @@ std::optional<Trailer> DecodeTrailer(const RemoteSegment& segment, std::string_v
     block.size = reader.Get<uint32_t>();
     block.checksum = reader.Get<uint32_t>();
     block.end = Offset(reader.Get<int64_t>());
+    block.data_end = Offset(reader.Get<int64_t>());
     block.first_timestamp_ms = reader.Get<int64_t>();
     block.max_timestamp_ms = reader.Get<int64_t>();
     if (!reader.ok() || block.size == 0 || block.end <= block.base) return std::nullopt;

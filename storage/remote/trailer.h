@@ -22,7 +22,8 @@ struct BlockInfo {
   uint32_t checksum = 0;
   Offset base{};
   Offset end{};
-  int64_t first_timestamp_ms = -1;  // Of its first batch.
+  Offset data_end{};                // After its last data record. It is `base` if there is none.
+  int64_t first_timestamp_ms = -1;  // Of its first batch with data records.
   int64_t max_timestamp_ms = -1;
 
   friend bool operator==(const BlockInfo&, const BlockInfo&) = default;

@@ -86,11 +86,17 @@ absl::Status BasicStore::Put(const std::string& key, ObjectBody& body) {
 
 // It waits for the rate before its request, so it holds no connection meanwhile.
 absl::StatusOr<Bytes> BasicStore::Get(const std::string& key, int64_t position, size_t size) {
+  const MonoTime begin = get_pace_.Reserve(size, SystemClock().Mono());
+  RETURN_IF_ERROR(Explain("read", key, cancellation_.SleepUntil(begin)));
+  return GetUnpaced(key, position, size);
+}
+
+absl::StatusOr<Bytes> BasicStore::GetUnpaced(const std::string& key, int64_t position,
+                                             size_t size) {
   absl::Status status = CheckCall(key);
   if (position < 0 || size == 0 || size > static_cast<size_t>(INT64_MAX - position)) {
     status = StoreError("the range is not valid");
   }
-  if (status.ok()) status = cancellation_.SleepUntil(get_pace_.Reserve(size, SystemClock().Mono()));
   if (!status.ok()) return Explain("read", key, status);
   absl::StatusOr<Bytes> bytes = Read(prefix_ + key, position, size);
   return bytes.ok() ? bytes : Explain("read", key, bytes.status());

@@ -59,6 +59,7 @@ class BasicStore : public ObjectStore {
   std::string name() const final;
   absl::Status Put(const std::string& key, ObjectBody& body) final;
   absl::StatusOr<Bytes> Get(const std::string& key, int64_t position, size_t size) final;
+  absl::StatusOr<Bytes> GetUnpaced(const std::string& key, int64_t position, size_t size) final;
   absl::StatusOr<ObjectPage> List(const std::string& prefix, const std::string& after,
                                   size_t keys_max) final;
   absl::Status Delete(const std::string& key) final;

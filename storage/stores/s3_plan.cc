@@ -135,11 +135,22 @@ class S3Planner {
     return ProfileKeys{};
   }
 
+  // A token that is meant for another server must not be sent to Amazon.
+  absl::Status CheckAmazonStore() const {
+    ASSIGN_OR_RETURN(const sasl::Url bucket, BucketUrl());
+    if (bucket.host.ends_with(".amazonaws.com") || bucket.host.ends_with(".amazonaws.com.cn")) {
+      return absl::OkStatus();
+    }
+    return sasl::InvalidSetting(
+        "a web identity for another server than Amazon S3 needs AWS_ENDPOINT_URL_STS");
+  }
+
   absl::StatusOr<WebIdentity> Identity(const char* role, const char* file,
                                        const char* session) const {
     if (Value(role).empty()) return sasl::InvalidSetting(fmt::format("{} needs {}", file, role));
     ASSIGN_OR_RETURN(std::optional<sasl::Url> sts, OwnEndpoint("sts"));
     if (!sts) {
+      RETURN_IF_ERROR(CheckAmazonStore());
       ASSIGN_OR_RETURN(sts, AmazonEndpoint("sts"));
     }
     return WebIdentity{Value(role), Value(file), Value(session).empty() ? "garam" : Value(session),

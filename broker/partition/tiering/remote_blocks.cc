@@ -11,6 +11,8 @@ constexpr Duration kBlockTrimInterval = Millis(250);
 // How long a block stays unused, before and after a reader has reached its end.
 constexpr Duration kBlockIdleMax = std::chrono::seconds(30);
 constexpr Duration kFinishedBlockIdleMax = std::chrono::seconds(5);
+// A consumer that got other records instead may process them for minutes.
+constexpr Duration kUnreadBlockIdleMax = std::chrono::minutes(10);
 // How long a block stays while downloads wait for memory: until its reader returns, and otherwise.
 constexpr Duration kAwaitedBlockTurn = std::chrono::seconds(5);
 constexpr Duration kBlockTurn = std::chrono::seconds(1);
@@ -31,7 +33,7 @@ RemoteBlocks::BlockPtr RemoteBlocks::Find(Offset offset) {
 }
 
 // Takes `done` and returns true if the block is in memory or is being downloaded.
-bool RemoteBlocks::Await(Offset offset, Done& done) {
+bool RemoteBlocks::Await(Offset offset, MonoTime wanted_until, Done& done) {
   const auto found = EntryOf(offset);
   if (found == entries_.end()) return false;
   if (found->second.block != nullptr) {
@@ -39,30 +41,38 @@ bool RemoteBlocks::Await(Offset offset, Done& done) {
   } else {
     found->second.is_awaited = true;
     found->second.waiters.push_back(std::move(done));
+    ExtendWait(offset, wanted_until);
   }
   return true;
 }
 
-void RemoteBlocks::Load(Offset offset, Done done) {
-  if (Await(offset, done)) return;
-  index_.Find(offset, [this, offset, done = std::move(done)](
+void RemoteBlocks::ExtendWait(Offset offset, MonoTime wanted_until) {
+  const auto found = EntryOf(offset);
+  if (found == entries_.end()) return;
+  found->second.wanted_until = std::max(found->second.wanted_until, wanted_until);
+}
+
+void RemoteBlocks::Load(Offset offset, MonoTime wanted_until, Done done) {
+  if (Await(offset, wanted_until, done)) return;
+  index_.Find(offset, [this, offset, wanted_until, done = std::move(done)](
                           const absl::StatusOr<RemoteIndex::Segment>& segment) mutable {
     if (!segment.ok()) return std::move(done)(segment.status());
-    if (Await(offset, done)) return;
+    if (Await(offset, wanted_until, done)) return;
     const storage::BlockInfo& block = segment->trailer->BlockOf(offset);
     // Only blocks of overlapping segments can hide this one. They give way.
     for (auto at = entries_.upper_bound(offset); at != entries_.end() && at->first <= block.end;) {
       if (at->second.block == nullptr) {
-        at->second.waiters.emplace_back([this, offset, done = std::move(done)](auto) mutable {
-          Load(offset, std::move(done));
-        });
+        at->second.waiters.emplace_back(
+            [this, offset, wanted_until, done = std::move(done)](auto) mutable {
+              Load(offset, wanted_until, std::move(done));
+            });
         return;
       }
       at = entries_.erase(at);
     }
     Entry& entry = entries_[block.end];
     entry.base = block.base;
-    Await(offset, done);
+    Await(offset, wanted_until, done);
     Queue(*segment, block);
   });
 }
@@ -75,8 +85,16 @@ void RemoteBlocks::Queue(const RemoteIndex::Segment& segment, const storage::Blo
   memory.WhenFits(block.size, context_.executor(),
                   [this, owner = lifetime_.token(), remote = context_.remote, segment,
                    block](MemoryBudget::Charge granted) {
-                    if (!owner.ended()) Download(segment, block, std::move(granted));
+                    if (!owner.ended()) OnMemoryGranted(segment, block, std::move(granted));
                   });
+}
+
+// The blocks of readers that have left would delay all others.
+void RemoteBlocks::OnMemoryGranted(const RemoteIndex::Segment& segment,
+                                   const storage::BlockInfo& block, MemoryBudget::Charge charge) {
+  const auto at = entries_.find(block.end);
+  if (context_.now() < at->second.wanted_until) return Download(segment, block, std::move(charge));
+  Complete(at, absl::CancelledError("no reader waits for the block"));
 }
 
 void RemoteBlocks::Download(const RemoteIndex::Segment& segment, const storage::BlockInfo& block,
@@ -113,15 +131,15 @@ void RemoteBlocks::Complete(Entries::iterator at, const absl::StatusOr<BlockPtr>
 }
 
 // The window doubles whenever a reader reaches a block that has not arrived.
-void RemoteBlocks::OnRead(const storage::Block& block, Offset next) {
+void RemoteBlocks::OnRead(const storage::Block& block, Offset next, bool may_repeat) {
   const Offset end = block.info().end;
   const auto at = entries_.find(end);
   if (at == entries_.end()) return;
   Entry& entry = at->second;
   entry.used_at = context_.now();
   if (!entry.first_read_at) entry.first_read_at = entry.used_at;
-  entry.is_finished = next == end;
-  if (!entry.is_finished) return;
+  entry.is_finished = next == end && !may_repeat;
+  if (next != end) return;
   const size_t window = Find(end) != nullptr
                             ? entry.window
                             : std::clamp<size_t>(2 * entry.window, 2, kReadAheadBlocksMax);
@@ -165,6 +183,9 @@ bool RemoteBlocks::IsExpired(const Entry& entry) const {
     if (entry.is_finished) return true;
     if (entry.first_read_at) return now - *entry.first_read_at >= kBlockTurn;
     return now - entry.loaded_at >= (entry.is_awaited ? kAwaitedBlockTurn : kBlockTurn);
+  }
+  if (entry.is_awaited && !entry.first_read_at && memory.used() <= memory.bytes_max() / 2) {
+    return now - entry.loaded_at >= kUnreadBlockIdleMax;
   }
   return now - entry.used_at >= (entry.is_finished ? kFinishedBlockIdleMax : kBlockIdleMax);
 }

@@ -28,10 +28,12 @@ class RemoteBlocks {
 
   // The block that has `offset`, or null if it is not in memory.
   BlockPtr Find(Offset offset);
-  // Gives the block that has `offset`, which must have been uploaded.
-  void Load(Offset offset, Done done);
+  // Gives the block that has `offset`, which must have been uploaded. A download that has to wait
+  // for memory beyond `wanted_until` is cancelled.
+  void Load(Offset offset, MonoTime wanted_until, Done done);
+  void ExtendWait(Offset offset, MonoTime wanted_until);
   // A reader has taken the records of `block` up to `next`.
-  void OnRead(const storage::Block& block, Offset next);
+  void OnRead(const storage::Block& block, Offset next, bool may_repeat = false);
 
  private:
   struct Entry {
@@ -41,6 +43,7 @@ class RemoteBlocks {
     size_t window = 0;  // How many blocks to read ahead when a reader finishes this one.
     bool is_awaited = false;
     bool is_finished = false;  // The last read has reached its end.
+    MonoTime wanted_until{};
     MonoTime loaded_at{};
     std::optional<MonoTime> first_read_at{};
     MonoTime used_at{};
@@ -49,8 +52,10 @@ class RemoteBlocks {
   using Entries = std::map<Offset, Entry>;  // By the end of the block.
 
   Entries::iterator EntryOf(Offset offset);
-  bool Await(Offset offset, Done& done);
+  bool Await(Offset offset, MonoTime wanted_until, Done& done);
   void Queue(const RemoteIndex::Segment& segment, const storage::BlockInfo& block);
+  void OnMemoryGranted(const RemoteIndex::Segment& segment, const storage::BlockInfo& block,
+                       MemoryBudget::Charge charge);
   void Download(const RemoteIndex::Segment& segment, const storage::BlockInfo& block,
                 MemoryBudget::Charge charge);
   void OnDownloaded(Offset end, absl::StatusOr<storage::Block> block);

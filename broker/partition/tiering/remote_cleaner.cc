@@ -60,7 +60,9 @@ void RemoteCleaner::Survey() {
         ASSIGN_OR_RETURN(std::vector<StartMarker> markers, objects.ListMarkers());
         std::erase_if(markers,
                       [&](const auto& one) { return one.generation != state->generation; });
-        if (!markers.empty() || !state->has_remote_only()) return markers;
+        // A marker alone proves nothing: an earlier term may have stored it in the wrong store.
+        const auto is_ahead = [&](const StartMarker& one) { return one.start > state->start; };
+        if (state->start == state->end || std::ranges::any_of(markers, is_ahead)) return markers;
         ASSIGN_OR_RETURN(const auto listed, objects.ListSegments(*state, state->start, 1));
         if (!listed.empty()) return markers;
         return storage::StoreError(absl::StrCat(objects.location(),

@@ -15,6 +15,9 @@ constexpr size_t kMissesMax = 4 * kLoadingOffsetsMax;
 constexpr Duration kMissRetryBackoff = Millis(500);
 // Some consumers repeat a failed fetch without a backoff.
 constexpr Duration kMissReportInterval = Millis(100);
+// The fetches that still wait for a download ask for it again at this interval.
+constexpr Duration kMissRecountInterval = Millis(500);
+constexpr Duration kMissWantedFor = 4 * kMissRecountInterval;
 constexpr Duration kMissKeptFor = std::chrono::seconds(30);
 
 }  // namespace
@@ -25,12 +28,15 @@ RemoteFetches::RemoteFetches(const TierContext& context, RemoteBlocks& blocks,
       blocks_(blocks),
       wake_(std::move(wake)),
       failing_(context.stats->failing),
+      recount_(context.executor(), [this] { Recount(); }),
       trim_(context.executor(), [this] { Trim(); }) {}
 
 RemoteBlocks::BlockPtr RemoteFetches::FindOrLoad(Offset offset) {
   if (RemoteBlocks::BlockPtr block = blocks_.Find(offset)) return block;
   // This replica has yet to learn that the upload is committed.
   if (context_.state() == nullptr || offset >= context_.state()->end) return nullptr;
+  const MonoTime wanted_until = context_.now() + kMissWantedFor;
+  blocks_.ExtendWait(offset, wanted_until);
   const auto known = misses_.find(offset);
   if (known != misses_.end() &&
       (known->second.is_loading || context_.now() < known->second.failed_at + kMissRetryBackoff)) {
@@ -42,15 +48,17 @@ RemoteBlocks::BlockPtr RemoteFetches::FindOrLoad(Offset offset) {
   }
   if (misses_.size() >= kMissesMax) std::erase_if(misses_, std::not_fn(is_loading));
   misses_[offset].is_loading = true;
-  blocks_.Load(offset, [this, offset](const absl::StatusOr<RemoteBlocks::BlockPtr>& block) {
-    OnLoaded(offset, block.status());
-  });
+  recount_.ArmNoLaterThan(context_.now() + kMissRecountInterval);
+  blocks_.Load(offset, wanted_until,
+               [this, offset](const absl::StatusOr<RemoteBlocks::BlockPtr>& block) {
+                 OnLoaded(offset, block.status());
+               });
   return nullptr;
 }
 
 void RemoteFetches::OnLoaded(Offset offset, const absl::Status& status) {
   // Retention may have deleted the object meanwhile. The fetch is then out of range.
-  if (status.ok() || offset < context_.log().start_offset()) {
+  if (status.ok() || absl::IsCancelled(status) || offset < context_.log().start_offset()) {
     misses_.erase(offset);
   } else {
     Miss& miss = misses_.at(offset);
@@ -58,6 +66,13 @@ void RemoteFetches::OnLoaded(Offset offset, const absl::Status& status) {
     context_.remote->Warn(context_.partition.identity.name(), "read remote records", status);
   }
   Trim();
+  wake_();
+}
+
+void RemoteFetches::Recount() {
+  if (std::ranges::none_of(misses_, [](const auto& miss) { return miss.second.is_loading; }))
+    return;
+  recount_.ArmNoLaterThan(context_.now() + kMissRecountInterval);
   wake_();
 }
 
@@ -97,7 +112,7 @@ absl::Status RemoteFetches::Read(const ReadSpec& spec, Offset end, ReadResult& r
   if (spec.isolation == Isolation::kReadCommitted && !Mutated(Mutation::kRemoteAbortsOmitted)) {
     result.aborted = storage::Overlapping(block->aborted(), spec.from, next);
   }
-  blocks_.OnRead(*block, next);
+  blocks_.OnRead(*block, next, spec.may_repeat);
   return absl::OkStatus();
 }
 

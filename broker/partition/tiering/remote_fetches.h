@@ -33,6 +33,7 @@ class RemoteFetches {
 
   RemoteBlocks::BlockPtr FindOrLoad(Offset offset);
   void OnLoaded(Offset offset, const absl::Status& status);
+  void Recount();
   void Trim();
 
   const TierContext& context_;
@@ -40,6 +41,7 @@ class RemoteFetches {
   const std::function<void()> wake_;
   std::map<Offset, Miss> misses_;
   GaugePart failing_;
+  Alarm recount_;
   Alarm trim_;
 };
 

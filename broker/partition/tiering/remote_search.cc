@@ -11,6 +11,8 @@ namespace {
 using storage::RemoteSegment;
 
 constexpr Duration kEstimateTimeout = Millis(300);
+// Clients repeat a failed search with little or no backoff.
+constexpr Duration kSearchErrorDelay = Millis(500);
 // A search that has timed out may still wait for the store.
 constexpr size_t kRemoteSearchesMax = 256;
 
@@ -20,14 +22,15 @@ int64_t MaxTimestampOf(const RemoteSegment& segment) {
 
 }  // namespace
 
-RemoteSearch::Id RemoteSearch::Begin(Duration timeout, int64_t timestamp_ms, Done done) {
+RemoteSearch::Id RemoteSearch::Begin(Duration timeout, Duration error_delay, int64_t timestamp_ms,
+                                     Done done) {
   const Id id = ++last_id_;
   const TimerId timer =
       context_.executor().PostAt(context_.now() + timeout, lifetime_.Guard([this, id] {
         std::exchange(searches_.at(id).done, nullptr)(
             MakeError(Errc::kTimedOut, "the object store has not responded in time"));
       }));
-  searches_[id] = {std::move(done), timer, timestamp_ms};
+  searches_[id] = {std::move(done), timer, timestamp_ms, context_.now() + timeout, error_delay};
   if (searches_.size() > kRemoteSearchesMax) End(id, RemoteReadError());
   return id;
 }
@@ -47,11 +50,14 @@ auto RemoteSearch::Step(Id id, Offset offset, Next next) {
   return [this, id, offset, next](const auto& result) {
     if (!searches_.contains(id)) return;
     if (result.ok()) return next(*result);
-    if (offset >= context_.log().start_offset()) {
+    if (offset >= context_.log().start_offset() && !absl::IsCancelled(result.status())) {
       context_.remote->Warn(context_.partition.identity.name(), "search remote records",
                             result.status());
     }
-    End(id, RemoteReadError());
+    context_.executor().PostAt(context_.now() + searches_.at(id).error_delay,
+                               lifetime_.Guard([this, id] {
+                                 if (searches_.contains(id)) End(id, RemoteReadError());
+                               }));
   };
 }
 
@@ -72,7 +78,8 @@ void RemoteSearch::Continue(Id id, Offset from, void (RemoteSearch::*step)(Id, O
 }
 
 void RemoteSearch::FindBatch(int64_t timestamp_ms, Offset from, Done done) {
-  const Id id = Begin(context_.settings().search_timeout, timestamp_ms, std::move(done));
+  const Id id =
+      Begin(context_.settings().search_timeout, kSearchErrorDelay, timestamp_ms, std::move(done));
   // A search for a recent time does not depend on the store.
   const storage::TierStatePtr& state = context_.state();
   if (state != nullptr && timestamp_ms > state->remote_time_ms) {
@@ -106,14 +113,15 @@ void RemoteSearch::SearchSegment(Id id, Offset from) {
   index_.Find(from, Step(id, from, [=, this](const RemoteIndex::Segment& segment) {
                 for (const storage::BlockInfo& block : segment.trailer->blocks) {
                   if (block.end <= from || block.max_timestamp_ms < timestamp_ms) continue;
-                  return blocks_.Load(std::max(from, block.base), Step(id, from, search_block));
+                  return blocks_.Load(std::max(from, block.base), searches_.at(id).deadline,
+                                      Step(id, from, search_block));
                 }
                 Continue(id, segment.name.end, &RemoteSearch::SearchListing);
               }));
 }
 
 void RemoteSearch::FindMaxTimestamp(Done done) {
-  const Id id = Begin(context_.settings().search_timeout, -1, std::move(done));
+  const Id id = Begin(context_.settings().search_timeout, kSearchErrorDelay, -1, std::move(done));
   Continue(id, Offset(0), &RemoteSearch::MaximizeListing);
 }
 
@@ -146,20 +154,25 @@ void RemoteSearch::MaximizeSegment(Id id, Offset from) {
                       blocks_.OnRead(*first, from);
                       Continue(id, end, &RemoteSearch::MaximizeListing);
                     };
-                blocks_.Load(from, Step(id, from, add_first));
+                blocks_.Load(from, searches_.at(id).deadline, Step(id, from, add_first));
               }));
 }
 
-void RemoteSearch::EstimateTimestamp(Offset offset, Done done) {
-  if (context_.state() == nullptr || offset >= context_.state()->end) {
-    return std::move(done)(RemoteReadError());
-  }
-  const Id id = Begin(kEstimateTimeout, -1, std::move(done));
-  if (!searches_.contains(id)) return;
-  index_.Find(
-      offset, Step(id, offset, [this, id, offset](const RemoteIndex::Segment& segment) {
-        End(id, RemoteFound{.timestamp_ms = segment.trailer->BlockOf(offset).first_timestamp_ms});
-      }));
+void RemoteSearch::EstimateTimestamp(Offset from, Done done) {
+  const Id id = Begin(kEstimateTimeout, Duration(), -1, std::move(done));
+  Continue(id, from, &RemoteSearch::EstimateInSegment);
+}
+
+void RemoteSearch::EstimateInSegment(Id id, Offset from) {
+  index_.Find(from, Step(id, from, [this, id, from](const RemoteIndex::Segment& segment) {
+                for (const storage::BlockInfo& block : segment.trailer->blocks) {
+                  if (block.data_end <= std::max(from, block.base)) continue;
+                  return End(id, RemoteFound{.has_record = true,
+                                             .timestamp_ms = block.first_timestamp_ms,
+                                             .searched_until = std::max(from, block.base)});
+                }
+                Continue(id, segment.name.end, &RemoteSearch::EstimateInSegment);
+              }));
 }
 
 }  // namespace garam

@@ -25,7 +25,7 @@ class RemoteSearch {
   // See RemoteReads.
   void FindBatch(int64_t timestamp_ms, Offset from, Done done);
   void FindMaxTimestamp(Done done);
-  void EstimateTimestamp(Offset offset, Done done);
+  void EstimateTimestamp(Offset from, Done done);
 
   // Fails the running searches.
   void Stop(const absl::Status& reason);
@@ -36,9 +36,11 @@ class RemoteSearch {
     Done done;
     TimerId timer = kNoTimer;
     int64_t timestamp_ms = -1;
+    MonoTime deadline{};
+    Duration error_delay{};
   };
 
-  Id Begin(Duration timeout, int64_t timestamp_ms, Done done);
+  Id Begin(Duration timeout, Duration error_delay, int64_t timestamp_ms, Done done);
   void End(Id id, absl::StatusOr<RemoteFound> result);
   // Wraps `next`, which continues a search with the value of a successful step at `offset`.
   template <class Next>
@@ -49,6 +51,7 @@ class RemoteSearch {
   void SearchSegment(Id id, Offset from);
   void MaximizeListing(Id id, Offset from);
   void MaximizeSegment(Id id, Offset from);
+  void EstimateInSegment(Id id, Offset from);
 
   const TierContext& context_;
   RemoteIndex& index_;

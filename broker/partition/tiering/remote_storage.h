@@ -21,11 +21,12 @@
 #include "common/memory_budget.h"
 #include "common/mutex.h"
 #include "coordinator/metadata/image/metadata_image.h"
+#include "storage/files/file_system.h"
 #include "storage/remote/object_store.h"
 
 namespace garam {
 
-class RemoteStorage {
+class RemoteStorage : public std::enable_shared_from_this<RemoteStorage> {
  public:
   struct Env {
     TieringSettings settings;
@@ -67,6 +68,9 @@ class RemoteStorage {
         });
   }
 
+  // Whether the last measurement has found the disk nearly full. It starts the next one if it is
+  // due.
+  bool IsDiskLow(BlockingPool& pool, storage::FileSystem& files, const std::string& directory);
   // The time until the next attempt, after this many failures in a row.
   Duration Backoff(int failures) const;
   // Logs that `subject` cannot do `action`. An outage affects all partitions, so the broker logs at
@@ -75,6 +79,7 @@ class RemoteStorage {
 
  private:
   absl::Status NoStore() const;
+  void OnDiskMeasured(const absl::StatusOr<storage::FileSystem::Space>& space);
 
   const Env env_;
   MemoryBudget block_memory_;
@@ -83,6 +88,8 @@ class RemoteStorage {
   Mutex mutex_;
   MonoTime quiet_until_ ABSL_GUARDED_BY(mutex_){};
   size_t omitted_warnings_ ABSL_GUARDED_BY(mutex_) = 0;
+  MonoTime measure_disk_at_ ABSL_GUARDED_BY(mutex_){};
+  bool is_disk_low_ ABSL_GUARDED_BY(mutex_) = false;
 };
 
 }  // namespace garam

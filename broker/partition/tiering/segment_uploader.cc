@@ -59,6 +59,11 @@ void SegmentUploader::MeasureLag() {
   }
   lag_bytes_.Set(bytes);
   lag_segments_.Set(count);
+  // On a full disk, the entries that commit uploads and free space could not be written.
+  writer_.SetAwaitingUploads(count > 0 &&
+                             context_.remote->IsDiskLow(context_.partition.shard.pool(),
+                                                        context_.partition.shard.log_env().fs,
+                                                        context_.log().dir()));
 }
 
 // The commit of a proposed state causes the next step.
@@ -119,7 +124,11 @@ void SegmentUploader::OnUploaded(const absl::StatusOr<RemoteSegment>& segment) {
     context_.stats->copy_bytes.Add(static_cast<uint64_t>(segment->segment_bytes));
     std::optional<TierState> next =
         AfterUpload(*writer_.LatestTier(), *segment, context_.log().terms());
-    if (next) status = writer_.ProposeTier(*std::move(next));
+    if (next) {
+      status = writer_.ProposeTier(*std::move(next));
+    } else if (segment->base > writer_.LatestTier()->end) {
+      status = storage::StoreError("the segments before it are neither local nor uploaded");
+    }
   }
   task_.End(status, "upload a segment");
 }
@@ -128,7 +137,7 @@ void SegmentUploader::Verify(Offset limit) {
   task_.Begin();
   const storage::TierStatePtr state = context_.state();
   context_.Run(
-      RemoteStorage::Lane::kRead, lifetime_,
+      RemoteStorage::Lane::kWrite, lifetime_,
       [state, keys = context_.settings().page_keys](const storage::PartitionObjects& objects) {
         return objects.ListSegments(*state, state->local_start, keys);
       },

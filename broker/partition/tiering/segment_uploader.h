@@ -21,12 +21,14 @@ class SegmentUploader {
   // No upload begins until `is_store_checked` returns true.
   SegmentUploader(const TierContext& context, const ProducerKeeper& producers,
                   PartitionWriter& writer, std::function<bool()> is_store_checked);
+  ~SegmentUploader() { writer_.SetAwaitingUploads(false); }
 
   // Looks for work no later than `when`.
   void StepAt(MonoTime when) { task_.StepAt(when); }
   // Rolls the active segment if it is old or exceeds the local retention, so that it is uploaded.
   void RollIfDue();
-  // Sets the gauges of the segments that wait for their upload.
+  // Sets the gauges of the segments that wait for their upload, and pauses the producers if there
+  // are such segments and the disk is nearly full.
   void MeasureLag();
 
  private:

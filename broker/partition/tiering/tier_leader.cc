@@ -49,6 +49,7 @@ void TierLeader::StepAll(MonoTime when) {
   if (uploader_) {
     uploader_->StepAt(when);
     uploader_->MeasureLag();
+    if (writer_.is_awaiting_uploads()) poll_.ArmNoLaterThan(context_.now() + kTierPollInterval);
   }
   const bool has_remote = mode() == Mode::kOn && oldest_ && state_->start < state_->end;
   size_bytes_.Set(has_remote ? state_->end_position - oldest_->position : 0);
@@ -59,7 +60,9 @@ void TierLeader::Step() {
   if (writer_.HasUncommittedStart()) return;
   const bool is_enabled = context_.partition.config->remote_storage;
   if (mode() == Mode::kOn) {
-    if (!is_enabled && !is_retention_due_) return ConfirmDisabling();
+    // The disabling and the retention take turns, because either can keep failing.
+    const bool is_turn = !std::exchange(has_tried_disabling_, false) || !is_retention_due_;
+    if (!is_enabled && is_turn) return ConfirmDisabling();
     const bool is_outdated = listed_start_ != state_->start && state_->start < state_->end;
     if (is_outdated || is_retention_due_) return ListOldest();
   } else if (is_enabled && (mode() == Mode::kOff || cleaner_->has_swept())) {
@@ -85,6 +88,7 @@ void TierLeader::Enable() {
 
 // A broker can lead with a configuration from before tiering was enabled.
 void TierLeader::ConfirmDisabling() {
+  has_tried_disabling_ = true;
   task_.Begin();
   context_.remote->env().catch_up(
       context_.partition.shard.id(), lifetime_.Guard([this](const absl::Status& caught_up) {

@@ -50,7 +50,7 @@ class TierLeader {
   std::optional<storage::RemoteSegment> oldest_;
   std::optional<Offset> listed_start_;  // The log start offset for which `oldest_` was listed.
   bool is_retention_due_ = false;
-  MonoTime next_poll_{};
+  bool has_tried_disabling_ = false;
   TierTask task_;
   GaugePart size_bytes_;
   Alarm poll_;

@@ -44,8 +44,8 @@ class Tiering final : public RemoteReads {
     search_.FindBatch(timestamp_ms, from, std::move(done));
   }
   void FindMaxTimestamp(SearchDone done) override { search_.FindMaxTimestamp(std::move(done)); }
-  void EstimateTimestamp(Offset offset, SearchDone done) override {
-    search_.EstimateTimestamp(offset, std::move(done));
+  void EstimateTimestamp(Offset from, SearchDone done) override {
+    search_.EstimateTimestamp(from, std::move(done));
   }
 
   // Call it after each change of the log, the commit index or the configuration.

@@ -124,6 +124,7 @@ void DeadLetterWriter::ReadRecords(AttemptPtr attempt, Offset log_start) {
   }
   ReadSpec spec;
   spec.from = from;
+  spec.may_repeat = true;
   spec.bytes_max = kLetterBatchBytes;
   const std::shared_ptr<Partition> source = attempt->source;
   source->Read(spec,

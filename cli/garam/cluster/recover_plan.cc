@@ -113,7 +113,8 @@ std::string PlanConsequences(const RecoveryPlan& plan, bool allow_empty) {
   if (counts[kLossAll] > 0) {
     text +=
         "Brokers may still have some of their records in directories *.damaged or *.moved_*.\n"
-        "If a broker has logged that it cannot open one, remove the cause and restart it first.\n";
+        "If a broker has logged that it cannot open one, remove the cause and restart it first.\n"
+        "The object store may have records of tiered topics, which garam restore can read.\n";
   }
   for (const std::string& warning : TransactionWarnings(plan)) text += warning + "\n";
   if (!plan.fenced_brokers.empty()) {

@@ -110,6 +110,30 @@ class TieredClusterTest : public ::testing::Test {
     }
   }
 
+  void WriteInTransaction() {
+    BatchBuilder batch = BatchAt(0);
+    batch.more_attributes = 0x10;
+    batch.producer_id = 7;
+    batch.producer_epoch = 0;
+    batch.base_sequence = 0;
+    const auto deadline = cluster_.clock().Mono() + Millis(60'000);
+    ASSERT_THAT(Await<absl::StatusOr<ProduceResult>>([&](auto done) {
+                  Leader()->ProduceInTransaction(Leader()->EnterTransaction({7, 0}, 0),
+                                                 batch.Build(), Acks::kAll, deadline, done);
+                }),
+                IsOk());
+  }
+  void EndTransaction(TransactionResult result) {
+    const auto deadline = cluster_.clock().Mono() + Millis(60'000);
+    ASSERT_THAT(
+        Await<absl::Status>([&](auto done) {
+          Leader()->EndTransaction(
+              {.producer_id = 7, .producer_epoch = 0, .coordinator_epoch = 1, .result = result},
+              deadline, done);
+        }),
+        IsOk());
+  }
+
   // One fetch, as the gateway runs it.
   Fetch::Results FetchOn(NodeId node, std::vector<FetchItem> items, int wait_ms = 100) {
     BrokerCore& core = cluster_.core(node);

@@ -89,28 +89,11 @@ TEST_F(TieredClusterTest, TheEpochsOfRemoteRecordsAreKnown) {
 
 TEST_F(TieredClusterTest, ATransactionDelaysTheUploadAndItsAbortIsKeptInTheObject) {
   Start();
-  BatchBuilder batch = BatchAt(0);
-  batch.more_attributes = 0x10;
-  batch.producer_id = 7;
-  batch.producer_epoch = 0;
-  batch.base_sequence = 0;
-  const auto deadline = cluster_.clock().Mono() + Millis(60'000);
-  ASSERT_THAT(Await<absl::StatusOr<ProduceResult>>([&](auto done) {
-                Leader()->ProduceInTransaction(Leader()->EnterTransaction({7, 0}, 0), batch.Build(),
-                                               Acks::kAll, deadline, done);
-              }),
-              IsOk());
+  WriteInTransaction();
   Write(10);
   RunFor(1000);
   EXPECT_TRUE(Segments().empty());
-  ASSERT_THAT(Await<absl::Status>([&](auto done) {
-                Leader()->EndTransaction({.producer_id = 7,
-                                          .producer_epoch = 0,
-                                          .coordinator_epoch = 1,
-                                          .result = TransactionResult::kAbort},
-                                         deadline, done);
-              }),
-              IsOk());
+  EndTransaction(TransactionResult::kAbort);
   Write(30);
   AwaitLocalStart(24);
   EXPECT_EQ(Leader()->producers().transactions().aborted_count(), 0U);
@@ -278,6 +261,52 @@ TEST_F(TieredClusterTest, ReadersTakeTurnsIfTheMemoryHoldsOneBlock) {
     }
   }
   EXPECT_EQ(served.size(), items.size());
+}
+
+TEST_F(TieredClusterTest, TheBlocksOfAReaderThatHasLeftDoNotDelayOthers) {
+  settings_.cache_bytes = 600;
+  Start();
+  Write(60);
+  AwaitLocalStart(48);
+  std::vector<FetchItem> items;
+  for (int64_t from = 0; from < 40; from += 4) items.push_back(ItemOn(LeaderId(), from));
+  FetchOn(LeaderId(), items);
+  const MonoTime began = cluster_.clock().Mono();
+  EXPECT_FALSE(FetchFrom(44, 25'000)->batches.empty());
+  EXPECT_LT(cluster_.clock().Mono() - began, Millis(7000));
+}
+
+TEST_F(TieredClusterTest, ABlockStaysForAReaderThatRepeatsOrReturnsLate) {
+  settings_.cache_bytes = 1600;
+  Start();
+  Write(20);
+  AwaitLocalStart(8);
+  FetchOn(LeaderId(), {ItemOn(LeaderId(), 0), ItemOn(LeaderId(), 19)});
+  RunFor(40'000);
+  Fail({Call::kGet});
+  FetchItem item = ItemOn(LeaderId(), 0);
+  item.spec.may_repeat = true;
+  for (int i = 0; i < 3; ++i) {
+    const absl::StatusOr<ReadResult> read = FetchOn(LeaderId(), {item}).front();
+    ASSERT_THAT(read, IsOk());
+    EXPECT_FALSE(read->batches.empty());
+  }
+}
+
+TEST_F(TieredClusterTest, TheLagCountsNoRemoteMarkerAndUsesTheAppendTime) {
+  timestamp_of_ = [](int64_t) { return 1000; };
+  Start({{"message.timestamp.type", "LogAppendTime"}, {"local.retention.ms", "1000"}});
+  WriteInTransaction();
+  EndTransaction(TransactionResult::kCommit);
+  AwaitLocalStart(2);
+  const auto find = [this](int64_t from) {
+    return Await<absl::StatusOr<FoundOffset>>(
+        [&](auto done) { Leader()->FindRecord(Offset(from), done); });
+  };
+  EXPECT_EQ(OffsetIn(find(1)), -1);
+  EXPECT_GT(find(0)->timestamp_ms, 1000);
+  Write(1);
+  EXPECT_EQ(OffsetIn(find(1)), 2);
 }
 
 TEST_F(TieredClusterTest, AConsumerDownloadsEachBlockOnceAndAhead) {

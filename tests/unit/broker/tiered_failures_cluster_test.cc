@@ -55,6 +55,64 @@ TEST_F(TieredFailuresTest, NothingIsUploadedToAStoreThatLacksTheEarlierObjects) 
   ExpectRecords(0, 40);
 }
 
+TEST_F(TieredFailuresTest, AStoreWithOnlyAMarkerIsWrongEvenIfAllRecordsAreLocal) {
+  Start({{"local.retention.bytes", "-2"}});
+  Write(20);
+  RunFor(1000);
+  cluster_.Kill(LeaderId());
+  for (const auto& [segment, key] : Segments()) bucket_.objects.erase(key);
+  Alter({{"local.retention.bytes", "2000"}});
+  Write(20);
+  RunFor(2000);
+  EXPECT_TRUE(Segments().empty());
+  EXPECT_EQ(LocalStart(LeaderId()), 0);
+}
+
+TEST_F(TieredFailuresTest, ProducersPauseBeforeAnOutageFillsTheDisk) {
+  Start();
+  FailAll();
+  Write(20);
+  constexpr int64_t kLarge = int64_t{1} << 30;
+  storage::FakeFileSystem& files = cluster_.files(LeaderId());
+  files.SetQuota(kLarge);
+  const int64_t used = kLarge - files.SpaceOf("/")->usable_bytes;
+  files.SetQuota(used + used / 10);
+  RunFor(2000);
+  const auto produce = [this] {
+    return Await<absl::StatusOr<ProduceResult>>([&](auto done) {
+      Leader()->Produce(BatchAt(20).Build(), Acks::kAll, cluster_.clock().Mono() + Millis(5000),
+                        done);
+    });
+  };
+  EXPECT_THAT(std::string(produce().status().message()),
+              ::testing::HasSubstr("wait for their upload"));
+  files.SetQuota(std::nullopt);
+  RunFor(1000);
+  EXPECT_THAT(produce(), IsOk());
+}
+
+TEST_F(TieredFailuresTest, DisablingDoesNotWaitForListings) {
+  Start();
+  Write(20);
+  AwaitLocalStart(8);
+  FailAll();
+  cluster_.Kill(LeaderId());
+  Write(1);
+  RunFor(2000);
+  Alter({{"remote.storage.enable", "false"}, {"remote.log.delete.on.disable", "true"}});
+  EXPECT_TRUE(cluster_.RunUntil([&] { return LogStart() >= 8; }));
+}
+
+TEST_F(TieredFailuresTest, AFailedSearchIsAnsweredAfterADelay) {
+  Start();
+  Write(20);
+  AwaitLocalStart(8);
+  FailAll();
+  const MonoTime began = cluster_.clock().Mono();
+  EXPECT_THAT(FindTime(0), FailsWith(Errc::kStorage));
+  EXPECT_GE(cluster_.clock().Mono() - began, Millis(500));
+}
+
 TEST_F(TieredFailuresTest, FailedUploadsDoNotCountForTheRetention) {
   Start({{"retention.bytes", "14000"}});
   Write(20);

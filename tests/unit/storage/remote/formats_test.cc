@@ -94,9 +94,9 @@ TEST(TierStateTest, TheLogStartDropsEpochsAndRaisesTheOtherOffsets) {
 }
 
 TEST(TrailerTest, OnlyTheTrailerOfTheNamedSegmentIsAccepted) {
-  const Trailer trailer{
-      {{0, 4, 11, Offset(100), Offset(105), 1, 2}, {4, 6, 12, Offset(105), Offset(120), 3, 4}},
-      {{7, Offset(90), Offset(104)}, {8, Offset(110), Offset(130)}}};
+  const Trailer trailer{{{0, 4, 11, Offset(100), Offset(105), Offset(104), 1, 2},
+                         {4, 6, 12, Offset(105), Offset(120), Offset(105), 3, 4}},
+                        {{7, Offset(90), Offset(104)}, {8, Offset(110), Offset(130)}}};
   const std::string bytes = EncodeTrailer(trailer);
   RemoteSegment segment = SampleSegment(100, 120);
   EXPECT_EQ(DecodeTrailer(segment, bytes), std::nullopt);
@@ -105,7 +105,7 @@ TEST(TrailerTest, OnlyTheTrailerOfTheNamedSegmentIsAccepted) {
   EXPECT_EQ(trailer.BlockOf(Offset(105)), trailer.blocks[1]);
   EXPECT_THAT(Overlapping(trailer.aborted, Offset(104), Offset(110)),
               ::testing::ElementsAre(trailer.aborted[0]));
-  for (size_t size = 0; size < 69; ++size) {
+  for (size_t size = 0; size < 85; ++size) {
     segment.checksum = Crc32c(bytes.substr(0, size));
     EXPECT_EQ(DecodeTrailer(segment, bytes.substr(0, size)), std::nullopt) << size;
   }

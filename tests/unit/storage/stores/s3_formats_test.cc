@@ -141,6 +141,8 @@ TEST_F(S3PlanTest, CredentialsComeFromTheFirstSourceThatHasThem) {
   environment_ = {{"AWS_ROLE_ARN", "role"}, {"AWS_WEB_IDENTITY_TOKEN_FILE", "token"}};
   EXPECT_THAT(MessageIn(Plan()), HasSubstr("AWS_ENDPOINT_URL_STS"));
   environment_["AWS_REGION"] = "eu-west-1";
+  EXPECT_THAT(MessageIn(Plan()), HasSubstr("AWS_ENDPOINT_URL_STS"));
+  settings_.erase("s3.endpoint.url");
   EXPECT_EQ(std::get<WebIdentity>(Plan().value().credentials).sts.Describe(),
             "https://sts.eu-west-1.amazonaws.com/");
   environment_["AWS_ACCESS_KEY_ID"] = "variable\n";
