@@ -27,6 +27,7 @@ class Panel:
     kind: str = "timeseries"
     red_from: float | None = None
     stacked: bool = False
+    empty: str = ""  # Replaces Grafana's "No data".
 
 
 @dataclass(frozen=True)
@@ -39,6 +40,15 @@ class Dashboard:
 
 def stat(title: str, help: str, query: str, unit: str = "short", red_from: float | None = None) -> Panel:
     return Panel(title, help, {"": query}, unit, "stat", red_from)
+
+
+def tiered(title: str, help: str, queries: dict[str, str], unit: str = "short") -> Panel:
+    """Only the brokers that use tiered storage have its series, so the panel does not show 0 for other clusters."""
+    return Panel(f"Tiered storage: {title}", help, queries, unit, empty="No broker reports tiered storage")
+
+
+def remote_rate(counter: str) -> str:
+    return f"sum by (topic) (rate(kafka_server_brokertopicmetrics_remote{counter}_total[$__rate_interval]))"
 
 
 def p99(histogram: str, by: str) -> str:
@@ -191,7 +201,7 @@ FAILOVER = Dashboard("Failover", "Availability and recovery when a broker fails"
     ],
 ])
 
-NODE = Dashboard("Node", "Resource usage and security of each broker", [
+NODE = Dashboard("Node", "Resource usage, security and tiered storage of each broker", [
     [
         Panel("Disk usage", "The used share of the disk that holds the data directory.",
               {"{{instance}}": "1 - garam_disk_free_bytes / garam_disk_total_bytes"}, unit="percentunit"),
@@ -241,6 +251,26 @@ NODE = Dashboard("Node", "Resource usage and security of each broker", [
         Panel("Failed reloads", "Changed stores, JAAS files and key sets that a broker could not load.",
               {"{{instance}}": "increase(garam_security_reload_failures_total[$__rate_interval])"}),
     ],
+    [
+        tiered("remote size", "The bytes in the object store. A partition counts once its leader has listed its "
+               "objects, so the line can dip during an outage.",
+               {"{{topic}}": "sum by (topic) (kafka_server_brokertopicmetrics_remotelogsizebytes)"}, unit="bytes"),
+        tiered("upload backlog", "Sealed segments that are not uploaded yet, in the partitions that have a leader. "
+               "They stay on the brokers' disks.",
+               {"{{topic}}": "sum by (topic) (kafka_server_brokertopicmetrics_remotecopylagbytes)"}, unit="bytes"),
+        tiered("uploads and downloads", "The traffic with the object store. Downloads include read-ahead.",
+               {"{{topic}}: upload": remote_rate("copybytes"), "{{topic}}: download": remote_rate("fetchbytes")},
+               unit="Bps"),
+    ],
+    [
+        tiered("errors", "Failed attempts per second. The brokers repeat them.",
+               {"{{topic}}: upload": remote_rate("copyerrors"), "{{topic}}: download": remote_rate("fetcherrors"),
+                "{{topic}}: deletion": remote_rate("deleteerrors")}),
+        tiered("failing operations", "Operations whose last attempt has failed. That broker's log gives the cause.",
+               {"{{instance}}": "sum by (instance) (garam_remote_failing_operations)"}),
+        tiered("deleted topics", "Deleted topics that may still have objects. Each counts for at least 15 minutes.",
+               {"topics": "max(garam_remote_deleted_topics)"}),
+    ],
 ])
 
 DASHBOARDS = [LAG_DASHBOARD, FAILOVER, NODE]
@@ -256,6 +286,8 @@ def thresholds(panel: Panel) -> dict[str, Any]:
 def display_options(panel: Panel) -> dict[str, Any]:
     """The display options that depend on the kind of panel."""
     defaults: dict[str, Any] = {"unit": panel.unit, "min": 0, "thresholds": thresholds(panel)}
+    if panel.empty:
+        defaults["noValue"] = panel.empty
     if panel.kind == "stat":
         return {"fieldConfig": {"defaults": defaults, "overrides": []},
                 "options": {"reduceOptions": {"calcs": ["lastNotNull"]}, "colorMode": "value"}}

@@ -138,6 +138,60 @@ groups:
           summary: "An fsync on {{ $labels.instance }} takes {{ $value | humanizeDuration }} on average, which delays producers."
           docs: docs/monitoring.md#diskslow
 
+  - name: tiered storage
+    rules:
+      # A new leader reports nothing until its own attempt has failed, which can take a request's timeout.
+      # After the first `or`: a firing alert therefore continues for 90 s.
+      # After the others: it continues while a partition has no leader, and while no broker of the topic is up.
+      - alert: RemoteOperationsFail
+        expr: >-
+          sum by (topic) (garam_remote_failing_operations) > 0
+          or (max by (topic) (ALERTS{alertname="RemoteOperationsFail", alertstate="firing"})
+          and on (topic) max_over_time(garam_remote_failing_operations[90s]) > 0)
+          or (max by (topic) (ALERTS{alertname="RemoteOperationsFail", alertstate="firing"})
+          and on () max_over_time(garam_leaderless_partitions[90s]) > 0)
+          or (max by (topic) (ALERTS{alertname="RemoteOperationsFail", alertstate="firing"})
+          unless on (topic) (garam_remote_failing_operations and garam_remote_failing_operations offset 90s)
+          and on () min_over_time(up{job="kafka"}[2m]) == 0)
+        for: 30s
+        annotations:
+          summary: "Uploads, reads or deletions of {{ $labels.topic }} fail in the object store: garam_remote_failing_operations names the brokers, and their logs give the cause."
+          docs: docs/monitoring.md#remoteoperationsfail
+
+      # During a leader change, a partition's backlog is missing or counted twice. The median ignores that.
+      - record: topic:remotecopylagsegments:median10m
+        expr: >-
+          quantile_over_time(0.5,
+          (sum by (topic) (kafka_server_brokertopicmetrics_remotecopylagsegments))[10m:30s])
+
+      # The backlog has grown twice in a row. Without an attempt to upload, remote.copy.lag.* is delaying the segments.
+      # After the second `or`: a firing alert continues while the backlog grows at all.
+      # After the last: it continues while an outage hides the backlog.
+      - alert: UploadBacklogGrows
+        expr: >-
+          topic:remotecopylagsegments:median10m >= topic:remotecopylagsegments:median10m offset 10m + 2
+          and topic:remotecopylagsegments:median10m offset 10m >= topic:remotecopylagsegments:median10m offset 20m + 2
+          and on (topic) (increase(kafka_server_brokertopicmetrics_remotecopyrequests_total[30m]) > 0
+          or max_over_time(garam_remote_failing_operations[30m]) > 0)
+          or (max by (topic) (ALERTS{alertname="UploadBacklogGrows", alertstate="firing"})
+          and on (topic) (topic:remotecopylagsegments:median10m > topic:remotecopylagsegments:median10m offset 10m))
+          or (max by (topic) (ALERTS{alertname="UploadBacklogGrows", alertstate="firing"})
+          and on () (max_over_time(garam_leaderless_partitions[10m]) > 0
+          or min_over_time(max(up{job="kafka"})[20m:30s]) == 0))
+        for: 2m  # The median can be halfway up a single step for 30 s.
+        annotations:
+          summary: "More and more segments of {{ $labels.topic }} wait for their upload: the brokers cannot delete them, so their disks fill up."
+          docs: docs/monitoring.md#uploadbackloggrows
+
+      # Every broker reports the same number, unless it is starting or cut off. The second half requires six hours of samples.
+      - alert: DeletedTopicsKeepObjects
+        expr: >-
+          min_over_time(max(garam_remote_deleted_topics and on (instance) garam_broker_ready == 1)[6h:1m]) > 0
+          and max(max_over_time(garam_remote_deleted_topics[6h] offset 6h)) > 0
+        annotations:
+          summary: "Deleted topics have had objects in the store for six hours: the brokers' logs give the cause after `a deleted topic`."
+          docs: docs/monitoring.md#deletedtopicskeepobjects
+
   - name: security
     rules:
       - alert: LoginsFail

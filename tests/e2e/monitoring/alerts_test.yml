@@ -253,3 +253,29 @@ tests:
       - {series: 'garam_disk_degraded{cause="hung"}', values: "0x24 1x26"}
     promql_expr_test:
       - {expr: *behind, eval_time: 4m, exp_samples: [{labels: '{}', value: 2}]}
+
+  - name: the store fails, and the new leader's first attempt takes 40 s; another topic has one failed attempt
+    interval: 5s
+    input_series:
+      - {series: 'garam_remote_failing_operations{instance="1", topic="t"}', values: "0 1x11 stale"}
+      - {series: 'garam_remote_failing_operations{instance="2", topic="t"}', values: "0x20 1x9 0x30"}
+      - {series: 'garam_remote_failing_operations{instance="2", topic="brief"}', values: "0 1 1 0x58"}
+      - {series: 'up{job="kafka", instance="1"}', values: "1x12 0x48"}
+    promql_expr_test:
+      - {expr: &remote 'count by (topic) (ALERTS{alertname="RemoteOperationsFail", alertstate="firing"})', eval_time: 30s}
+      - {expr: *remote, eval_time: 40s, exp_samples: &t [{labels: '{topic="t"}', value: 1}]}
+      - {expr: *remote, eval_time: 100s, exp_samples: *t}
+      - {expr: *remote, eval_time: 110s, exp_samples: *t}
+      - {expr: *remote, eval_time: 250s}
+
+  - name: the store fails, then the partition has no leader, and then its only broker is down
+    interval: 5s
+    input_series:
+      - {series: 'garam_remote_failing_operations{instance="1", topic="t"}', values: "1x11 0x47 stale _x59 0x7 1x3 0x40"}
+      - {series: 'garam_leaderless_partitions{instance="1"}', values: "0x11 1x47 stale _x59 0x52"}
+      - {series: 'up{job="kafka", instance="1"}', values: "1x59 0x59 1x52"}
+    promql_expr_test:
+      - {expr: *remote, eval_time: 290s, exp_samples: *t}
+      - {expr: *remote, eval_time: 590s, exp_samples: *t}
+      - {expr: *remote, eval_time: 645s, exp_samples: *t}
+      - {expr: *remote, eval_time: 800s}

@@ -11,15 +11,16 @@ import time
 import confluent_kafka
 import pytest
 
-from support import prometheus, secure, share_wire as share, syscalls
+from support import prometheus, secure, share_wire as share, syscalls, tiering
 from support.cluster import Cluster, eventually
+from support.object_stores import MockS3
 from support.small_disks import give_small_disk, little_space
 from tools.cluster import wire
 from tools.cluster.ports import HOST, free_ports
 
 pytestmark = pytest.mark.extended
 
-ALERTS_TEST = pathlib.Path(__file__).parent / "alerts_test.yml"
+ALERTS_TESTS = [pathlib.Path(__file__).parent / name for name in ("alerts_test.yml", "slow_alerts_test.yml")]
 TOPIC = "watched"
 PARTITIONS = 6
 SMALL = 3  # The broker with a disk that can be filled. It is never stopped.
@@ -66,11 +67,18 @@ def secured_port(cluster):
 
 
 @pytest.fixture(scope="module")
-def watched(tmp_path_factory):
+def store():
+    with MockS3() as server:
+        yield server
+
+
+@pytest.fixture(scope="module")
+def watched(tmp_path_factory, store):
     """Yields (cluster, Prometheus) for three brokers with traffic. Each test must leave them healthy."""
     directory = tmp_path_factory.mktemp("watched")
     cluster = Cluster(directory, settings={"group.initial.rebalance.delay.ms": 0,
-                                           "group.share.min.record.lock.duration.ms": 1000})
+                                           "group.share.min.record.lock.duration.ms": 1000,
+                                           **store.settings(), **tiering.PROMPT})
     for broker, port in zip(cluster.brokers.values(), free_ports(3), strict=True):
         broker.settings["garam.http.listener"] = f"{HOST}:{port}"
     give_small_disk(cluster[SMALL])
@@ -120,7 +128,7 @@ def test_the_files_are_valid_and_up_to_date():
     generator = prometheus.MONITORING / "dashboards.py"
     subprocess.run([sys.executable, generator, "--check"], check=True)
     subprocess.run(["promtool", "check", "config", prometheus.CONFIG], check=True)
-    subprocess.run(["promtool", "test", "rules", ALERTS_TEST], check=True)
+    subprocess.run(["promtool", "test", "rules", *ALERTS_TESTS], check=True)
 
 
 def test_no_alert_fires_on_a_healthy_cluster(situation):
@@ -262,6 +270,45 @@ def test_a_transaction_is_open(situation):
                what="it is over", pause=0.1)
     ((_, committed),) = watcher.query('sum(garam_transaction_duration_seconds_count{result="commit"})')
     assert committed == 1
+
+
+def test_the_object_store_fails_and_the_leader_changes(situation, store):
+    cluster, watcher = situation
+    panels = {title.removeprefix("Tiered storage: "): queries
+              for (_, title), queries in prometheus.panels().items() if title.startswith("Tiered storage: ")}
+
+    def await_shown(*queries):
+        eventually(lambda: all(map(watcher.has_shown, queries)), what=f"{queries} have values", pause=0.5)
+
+    def fetch(offset):
+        with cluster.connect_leader("history") as connection:
+            return connection.fetch("history", 0, offset, size_max=1)
+
+    assert not watcher.query(*panels["remote size"])
+    cluster.create_topic("history", 1, 3, tiering.TIERED)
+    eventually(lambda: len(watcher.query("garam_remote_failing_operations")) == 3, what="the counters are scraped at 0")
+    tiering.write(cluster, "history", range(55))
+    tiering.await_local_start(cluster, "history", 30)
+    eventually(lambda: fetch(0).data, what="a remote record")
+    store.stop()
+    tiering.write(cluster, "history", range(55, 65))
+    eventually(lambda: fetch(25).error == tiering.KAFKA_STORAGE_ERROR, what="a read fails")
+    await_alerts(watcher, {"RemoteOperationsFail"})
+    await_shown(*panels["errors"][:2])
+    active_since = 'ALERTS_FOR_STATE{alertname="RemoteOperationsFail"}'
+    before = await_only_value(watcher, active_since)
+    with cluster[SMALL].connect() as connection:
+        others = [node for node in cluster.brokers if node != cluster.leader("history").node]
+        connection.call("AlterPartitionReassignments", 0, timeout_ms=30_000, topics=[
+            {"name": "history", "partitions": [{"partition_index": 0, "replicas": others}]}])
+    eventually(lambda: cluster.leader("history").node in others, what="another broker leads")
+    await_shown(panels["errors"][2])
+    assert await_only_value(watcher, active_since) == before
+    store.start()
+    with cluster[SMALL].connect() as connection:
+        assert connection.delete_topic("history") == wire.NONE
+    await_shown(*(query for queries in panels.values() for query in queries))
+    eventually(lambda: not watcher.firing(), 60, "no alert fires", pause=0.1)
 
 
 def test_a_group_keeps_rebalancing(situation):
