@@ -22,7 +22,13 @@ OUTSIDE_TOKENS = {"listener.name.external.sasl.enabled.mechanisms": "OAUTHBEARER
                   f"listener.name.external.oauthbearer.{KEY_SET}": "https://example.com"}
 INSIDE_KEY_SET = {f"listener.name.internal.{KEY_SET}": "https://example.com"}
 TOKENS = {"sasl": {"mechanisms": ["PLAIN", "OAUTHBEARER"]}}
+ROLE = {"eks.amazonaws.com/role-arn": "arn:aws:iam::111122223333:role/garam"}
+BUCKET = {"enabled": True, "bucket": "history", "region": "eu-west-1"}
+STORE = BUCKET | {"existingSecret": "store"}
+ACCESS_KEY = "rsm.config.storage.aws.secret.access.key"
 EVERYTHING = {
+    "tieredStorage": STORE | {"endpoint": "https://s3.example.com:8333", "prefix": "a/b", "pathStyle": False},
+    "serviceAccountAnnotations": ROLE,
     "fullnameOverride": "kafka",
     "image": {"repository": "example.com/garam", "tag": "1", "pullSecrets": ["pull"]},
     "storage": {"size": "1Ti", "className": "fast"},
@@ -141,6 +147,17 @@ MISTAKES = [
     (acl(resources=["topic:a", "topic: b"], deny=True), "/users/0/acls/0/resources/1"),
     ({"monitoring": {"rules": {"enabled": True}, "serviceMonitor": {"enabled": True, "interval": "1m"}}},
      "at most 10s"),
+    ({"tieredStorage": {"bucket": "history"}}, "need tieredStorage.enabled=true"),
+    ({"tieredStorage": STORE | {"bucket": ""}}, "needs a bucket"),
+    ({"tieredStorage": STORE | {"region": ""}}, "a region or an endpoint"),
+    ({"tieredStorage": BUCKET}, "needs credentials"),
+    ({"tieredStorage": STORE | {"bucket": "s3://history"}}, "/tieredStorage/bucket"),
+    ({"tieredStorage": STORE | {"prefix": "a/../b"}}, "/tieredStorage/prefix"),
+    ({"tieredStorage": STORE | {"endpoint": "https://a:b@example.com"}}, "/tieredStorage/endpoint"),
+    ({"tieredStorage": STORE | {"secretAccessKey": "x"}}, "'secretAccessKey' not allowed"),
+    ({"tieredStorage": STORE, "config": {"rsm.config.key.prefix": "a"}}, "manages rsm.config.key.prefix"),
+    ({"tieredStorage": STORE, "secretConfig": {ACCESS_KEY: {"name": "a", "key": "b"}}}, "both have an access key"),
+    ({"config": {ACCESS_KEY: "x"}}, "access.key is secret"),
 ]
 
 
@@ -208,3 +225,39 @@ def test_the_network_policy_admits_only_brokers_to_their_port() -> None:
     job_labels = resources["Job/kafka-apply"]["spec"]["template"]["metadata"]["labels"].items()
     assert admitted[9092][-1]["podSelector"]["matchLabels"].items() <= job_labels
     assert not admitted[9190][0]["podSelector"]["matchLabels"].items() <= job_labels
+
+
+def store_settings(values: Resource) -> set[str]:
+    (files,) = [each["data"] for each in render(values).values() if "server.properties" in each.get("data", {})]
+    return {line for line in files["server.properties"].split("\n") if line.startswith(("remote.", "rsm."))}
+
+
+def test_tiered_storage_sets_the_brokers_keys() -> None:
+    least = {"remote.log.storage.system.enable=true", "rsm.config.storage.s3.bucket.name=history",
+             "rsm.config.storage.s3.region=eu-west-1"}
+    assert store_settings({"tieredStorage": STORE}) == least
+    assert store_settings(EVERYTHING) == least | {
+        "rsm.config.storage.s3.endpoint.url=https://s3.example.com:8333", "rsm.config.key.prefix=a/b",
+        "rsm.config.storage.s3.path.style.access.enabled=false"}
+    reference = (ROOT / "docs" / "broker-configs.md").read_text()
+    assert all(f"`{line.partition('=')[0]}`" in reference for line in store_settings(EVERYTHING))
+    assert store_settings({}) == store_settings({"tieredStorage": None}) == set()
+
+
+def test_only_the_brokers_get_the_credentials_of_the_store() -> None:
+    resources = render({"tieredStorage": STORE})
+    assert [name for name, each in resources.items() if "secret-access-key" in json.dumps(each)] == [
+        "StatefulSet/garam"]
+    volumes = {each["name"]: each for each in resources["StatefulSet/garam"]["spec"]["template"]["spec"]["volumes"]}
+    assert {"secret": {"name": "store", "items": [
+        {"key": "access-key-id", "path": "config/rsm.config.storage.aws.access.key.id"},
+        {"key": "secret-access-key", "path": f"config/{ACCESS_KEY}"}]}} in volumes["secrets"]["projected"]["sources"]
+
+
+def test_a_web_identity_belongs_to_the_brokers_and_restarts_them() -> None:
+    resources = render({"tieredStorage": BUCKET, "serviceAccountAnnotations": ROLE})
+    assert resources["ServiceAccount/garam"]["metadata"]["annotations"] == ROLE
+    assert "annotations" not in resources["ServiceAccount/garam-apply"]["metadata"]
+    other = render({"tieredStorage": BUCKET, "serviceAccountAnnotations": dict.fromkeys(ROLE, "another")})
+    assert other["StatefulSet/garam"]["spec"]["template"] != resources["StatefulSet/garam"]["spec"]["template"]
+    render({"tieredStorage": BUCKET, "extraEnv": [{"name": "AWS_WEB_IDENTITY_TOKEN_FILE", "value": "/token"}]})

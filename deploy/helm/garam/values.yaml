@@ -14,11 +14,23 @@ fullnameOverride: ""
 clusterDomain: cluster.local
 commonLabels: {}  # For the chart's resources and pods, but not the volumes.
 serviceAnnotations: {}  # For the Service of clients in Kubernetes.
+serviceAccountAnnotations: {}  # For the brokers' ServiceAccount, such as eks.amazonaws.com/role-arn.
 
 # Each broker's volume. Kubernetes does not allow changing these values.
 storage:
   size: 10Gi
   className: ""  # Default: the cluster's default class.
+
+# The S3 bucket of the topics that have remote.storage.enable=true (docs/tiered-storage.md).
+tieredStorage:
+  enabled: false
+  bucket: ""
+  prefix: ""  # The path in the bucket under which all objects are stored.
+  region: ""
+  endpoint: ""  # The URL of an S3-compatible server. Default: Amazon S3 in the region.
+  pathStyle: auto  # true, false or auto: whether the bucket is part of the path, and not of the host name.
+  # A Secret with access-key-id and secret-access-key. For a web identity, set serviceAccountAnnotations instead.
+  existingSecret: ""
 
 # A broker sizes its caches by the memory limit.
 resources:

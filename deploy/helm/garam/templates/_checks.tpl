@@ -21,6 +21,7 @@
 {{- include "garam.checkExternal" . -}}
 {{- include "garam.checkNetworkPolicy" . -}}
 {{- include "garam.checkMonitoring" . -}}
+{{- include "garam.checkTieredStorage" . -}}
 {{- include "garam.checkTopics" . -}}
 {{- include "garam.checkUsers" . -}}
 {{- include "garam.checkStorage" . -}}
@@ -63,7 +64,7 @@
   {{- end -}}
 {{- end -}}
 {{- range $key, $_ := .Values.config -}}
-  {{- if regexMatch "\\.(password|secret|jaas\\.config|auth\\.token|user\\.info|keystore\\.key|initial\\.users)$" $key -}}
+  {{- if regexMatch "\\.(password|secret|jaas\\.config|auth\\.token|user\\.info|keystore\\.key|access\\.key(\\.id)?|initial\\.users)$" $key -}}
     {{- fail (printf "config: %s is secret, and config is stored in a ConfigMap: put it in a Secret, and name that in secretConfig" $key) -}}
   {{- end -}}
   {{- if regexMatch "://[^/,\\s]*:[^/,\\s]*@" (index $.Values.config $key | toString) -}}
@@ -200,6 +201,33 @@
 {{- end -}}
 {{- if and (eq .type "LoadBalancer") .host (not (contains "{id}" .host)) -}}
   {{- fail "external.host: each broker has its own load balancer, so put {id} in the name, as in kafka-{id}.example.com" -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+
+{{- /* A broker with incomplete settings only warns, and starts without its object store. */ -}}
+{{- define "garam.checkTieredStorage" -}}
+{{- $keys := keys (.Values.config | default dict) (.Values.secretConfig | default dict) | sortAlpha -}}
+{{- with .Values.tieredStorage -}}
+{{- if .enabled -}}
+  {{- if not (and .bucket (or .region .endpoint)) -}}
+    {{- fail "tieredStorage needs a bucket, and a region or an endpoint" -}}
+  {{- end -}}
+  {{- range $keys -}}
+    {{- if regexMatch "^(remote\\.log\\.storage\\.system\\.enable|rsm\\.config\\.(dir|key\\.prefix|storage\\.(root|backend\\.class|s3\\.(bucket\\.name|region|endpoint\\.url|path\\.style\\..*))))$" . -}}
+      {{- fail (printf "with tieredStorage.enabled=true, the chart manages %s: remove it" .) -}}
+    {{- end -}}
+  {{- end -}}
+  {{- $hasKey := or (has "rsm.config.storage.aws.access.key.id" $keys) (has "rsm.config.storage.aws.secret.access.key" $keys) -}}
+  {{- if and .existingSecret $hasKey -}}
+    {{- fail "tieredStorage.existingSecret and secretConfig both have an access key: remove one" -}}
+  {{- end -}}
+  {{- $hasVariable := toJson $.Values.extraEnv | regexMatch "\"AWS_(ACCESS_KEY_ID|WEB_IDENTITY_TOKEN_FILE|SHARED_CREDENTIALS_FILE|CONFIG_FILE)\"" -}}
+  {{- if not (or .existingSecret $.Values.serviceAccountAnnotations $hasKey $hasVariable) -}}
+    {{- fail "tieredStorage needs credentials, because brokers do not use the node's role: set tieredStorage.existingSecret, or serviceAccountAnnotations for a web identity" -}}
+  {{- end -}}
+{{- else if or .bucket .prefix .region .endpoint .existingSecret -}}
+  {{- fail "the values of tieredStorage need tieredStorage.enabled=true" -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}

@@ -25,6 +25,19 @@ super.users=User:admin{{ range .Values.sasl.superUsers }};User:{{ trimPrefix "Us
 garam.console.mode={{ .Values.console.mode }}
 garam.console.urls={{ join "," .Values.console.urls | include "garam.property" }}
 {{- end }}
+{{- if include "garam.isTiered" . }}
+{{- with .Values.tieredStorage }}
+remote.log.storage.system.enable=true
+{{- range $key, $value := dict "storage.s3.bucket.name" .bucket "storage.s3.region" .region "storage.s3.endpoint.url" .endpoint "key.prefix" .prefix }}
+{{- if $value }}
+rsm.config.{{ $key }}={{ include "garam.property" $value }}
+{{- end }}
+{{- end }}
+{{- if kindIs "bool" .pathStyle }}
+rsm.config.storage.s3.path.style.access.enabled={{ .pathStyle }}
+{{- end }}
+{{- end }}
+{{- end }}
 {{- $config := dict "garam.shutdown.wait.ms" -1 "garam.shutdown.max.ms" 20000 }}
 {{- range $key, $value := .Values.config }}{{ $_ := set $config $key $value }}{{ end }}
 {{- range $key, $value := $config }}

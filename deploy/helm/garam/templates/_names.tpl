@@ -48,6 +48,11 @@ labels:
 {{ if and .Values.tls.enabled (not .Values.tls.existingSecret) }}yes{{ end }}
 {{- end -}}
 
+{{- /* `helm upgrade --reuse-values` can leave the whole section out. */ -}}
+{{- define "garam.isTiered" -}}
+{{ if (.Values.tieredStorage).enabled }}yes{{ end }}
+{{- end -}}
+
 {{- /* Whether a broker learns its external host or port from its Service. */ -}}
 {{- define "garam.readsService" -}}
 {{- with .Values.external -}}

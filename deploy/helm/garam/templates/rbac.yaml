@@ -25,6 +25,9 @@ apiVersion: v1
 kind: ServiceAccount
 metadata:
   {{- include "garam.metadata" (list $ .) | nindent 2 }}
+  {{- if and (eq . "") $.Values.serviceAccountAnnotations }}
+  annotations: {{ toJson $.Values.serviceAccountAnnotations }}
+  {{- end }}
 automountServiceAccountToken: false
 {{- end }}
 

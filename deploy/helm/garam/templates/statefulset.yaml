@@ -16,6 +16,8 @@ spec:
   template:
     metadata:
       {{- $annotations := dict "checksum/config" (toJson $startFiles | sha256sum) "kubectl.kubernetes.io/default-container" "garam" }}
+      {{- /* A pod gets its web identity when it is created. */}}
+      {{- with .Values.serviceAccountAnnotations }}{{ $_ := toJson . | sha256sum | set $annotations "checksum/service-account" }}{{ end }}
       {{- include "garam.podMetadata" (list . "broker" $annotations) | nindent 6 }}
     spec:
       {{- include "garam.pod" . | nindent 6 }}
@@ -134,6 +136,13 @@ spec:
           - secret:
               name: {{ $name }}-authority
               items: [{key: tls.key, path: authority.key}]
+          {{- end }}
+          {{- with (.Values.tieredStorage).existingSecret }}
+          - secret:
+              name: {{ quote . }}
+              items:
+              - {key: access-key-id, path: config/rsm.config.storage.aws.access.key.id}
+              - {key: secret-access-key, path: config/rsm.config.storage.aws.secret.access.key}
           {{- end }}
           {{- range $key, $source := .Values.secretConfig }}
           - secret:
