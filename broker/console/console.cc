@@ -15,6 +15,7 @@
 #include "client/schemas/registry.h"
 #include "common/escape.h"
 #include "console/api/errors.h"
+#include "coordinator/metadata/image/tiered_topics.h"
 
 namespace garam::console {
 namespace {
@@ -212,7 +213,11 @@ Result Console::Run(const Pending& request, RegistryAccess& registry) {
                          .retry_backoff = client::milliseconds(25),
                          .retry_backoff_max = client::milliseconds(200)},
                         network, [](std::string_view /*warning*/) {});
-  return match.route->handler({client, network, Input(input), registry});
+  const auto is_tiered = [this](std::string_view name) {
+    const std::shared_ptr<const TopicImage> topic = broker_.image()->FindTopic(name);
+    return topic != nullptr && IsTiered(topic->configs);
+  };
+  return match.route->handler({client, network, Input(input), registry, is_tiered});
 }
 
 void Console::Stop() {

@@ -1,5 +1,7 @@
 #include "client/browse/reader.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <vector>
 
@@ -24,13 +26,30 @@ int64_t FetchBytesFor(const Range& range, int64_t bytes_max) {
   return std::max(std::min(bytes_max, offsets * kFetchBytesPerOffset), kFetchBytesMin);
 }
 
+// Kafka's text for KAFKA_STORAGE_ERROR names only the disk.
+absl::Status ExplainedFetchError(const absl::Status& error, int64_t offset) {
+  const kafka::ErrorCode code = client::CodeOf(error);
+  if (code == kafka::ErrorCode::kKafkaStorageError) {
+    return client::KafkaError(code, fmt::format("The leader cannot read offset {} from its disk or "
+                                                "from the object store. Its log has the cause.",
+                                                offset));
+  }
+  if (error != client::NoRecordsAt(offset)) return error;
+  return client::KafkaError(
+      code,
+      fmt::format("The leader has not returned offset {} yet. It may still be downloading it.",
+                  offset));
+}
+
 absl::StatusOr<client::FetchedPartition> FetchStartOf(client::Client& client, const Topic& topic,
                                                       const Range& range, int64_t bytes_max,
                                                       client::Isolation isolation) {
   const auto bytes = static_cast<int32_t>(std::min(bytes_max, kFetchBytesMax));
-  return client::FetchPartition(
+  absl::StatusOr<client::FetchedPartition> fetched = client::FetchPartition(
       client, {topic.name, range.partition}, {topic.id, range.from},
       {.isolation = isolation, .bytes_max = bytes, .partition_bytes_max = bytes});
+  if (!fetched.ok()) return ExplainedFetchError(fetched.status(), range.from);
+  return fetched;
 }
 
 struct FetchedBatches {

@@ -86,10 +86,19 @@ std::optional<FoundTopic> Examine(client::Client& client, const std::vector<admi
   if (sampled) {
     const browse::Topic read{found.name, topic.topic_id,
                              static_cast<int32_t>(topic.partitions.size())};
-    const auto progress = browse::ReadRange(client, read, *sampled, 1, [&](const auto& record) {
+    const auto visit = [&](const browse::Record& record) {
       if (record.marker == browse::Marker::kNone) failure = FailureOf(record.contents.headers);
       return !failure;
-    });
+    };
+    auto progress = browse::ReadRange(client, read, *sampled, 1, visit);
+    // The object store is failing or slow, but the last records are probably local. The very last
+    // offset may be a transaction marker.
+    const kafka::ErrorCode code = client::CodeOf(progress.status());
+    if (code == kafka::ErrorCode::kKafkaStorageError ||
+        code == kafka::ErrorCode::kOffsetNotAvailable) {
+      sampled->from = std::max(sampled->from, sampled->to - 2);
+      progress = browse::ReadRange(client, read, *sampled, 1, visit);
+    }
     if (!progress.ok()) found.offsets = progress.status();
   }
   // A record that returns to its topic with these headers does not make that a dead-letter topic.

@@ -30,6 +30,11 @@ absl::StatusOr<OffsetByPartition> RecordOffsetsAt(const Call& call, const browse
   for (const auto& [each, offset] : client::ListOffsets(call.client, partitions, time)) {
     if (offset.ok()) {
       offsets[each.partition] = *offset;
+    } else if (const kafka::ErrorCode code = client::CodeOf(offset.status());
+               code == kafka::ErrorCode::kKafkaStorageError) {
+      constexpr std::string_view kText =
+          "The leader cannot search its disk or the object store. Its log has the cause.";
+      RETURN_IF_ERROR(failures.Add(each.partition, client::KafkaError(code, kText)));
     } else {
       RETURN_IF_ERROR(failures.Add(each.partition, offset.status()));
     }

@@ -13,6 +13,7 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "client/core/client.h"
 #include "common/types/console_settings.h"
@@ -28,6 +29,9 @@ struct Call {
   client::Network& network;  // For the monotonic clock and for pauses.
   const Input& input;
   RegistryAccess& registry;
+  // From the broker's own metadata, which saves a request for every topic that is not tiered. It
+  // checks no rights, so pass only a topic that the caller may describe.
+  absl::FunctionRef<bool(std::string_view topic)> is_tiered;
 };
 
 inline constexpr client::milliseconds kReadTimeout{2'000};

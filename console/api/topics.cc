@@ -7,6 +7,7 @@
 #include "client/admin/group_status.h"
 #include "client/admin/key_partition.h"
 #include "client/admin/partition_sizes.h"
+#include "client/admin/tier_offsets.h"
 #include "client/admin/topic_changes.h"
 #include "console/api/json_values.h"
 #include "console/api/route.h"
@@ -47,11 +48,13 @@ std::optional<int64_t> BytesOfTopic(const admin::Topic& topic, const admin::Part
   return sum;
 }
 
-json::object TopicSummaryJson(const admin::Topic& topic, const client::ReadOnlyState& read_only,
-                              const admin::Moving& moving, const admin::PartitionSizes& sizes) {
+json::object TopicSummaryJson(const admin::Topic& topic, bool is_tiered,
+                              const client::ReadOnlyState& read_only, const admin::Moving& moving,
+                              const admin::PartitionSizes& sizes) {
   const admin::PartitionCounts counts = admin::CountPartitions(topic, read_only, moving);
   return {{"name", *topic.name},
           {"is_internal", admin::IsShownAsInternal(topic)},
+          {"is_tiered", is_tiered},
           {"partitions", counts.partitions},
           {"replicas", admin::ReplicationFactorOf(topic, moving)},
           {"offline", counts.leaderless - counts.read_only},
@@ -71,8 +74,9 @@ Result GetTopics(const Call& call) {
   ASSIGN_OR_RETURN(const client::ReadOnlyState read_only, client::DescribeReadOnly(call.client));
   ASSIGN_OR_RETURN(const admin::Moving moving, admin::ReadMovingForCounts(call.client, topics));
   json::array list;
-  for (const admin::Topic& topic : topics)
-    list.push_back(TopicSummaryJson(topic, read_only, moving, sizes));
+  for (const admin::Topic& topic : topics) {
+    list.push_back(TopicSummaryJson(topic, call.is_tiered(*topic.name), read_only, moving, sizes));
+  }
   json::object result;
   result["topics"] = std::move(list);
   return result;
@@ -110,6 +114,14 @@ void AddGroupsOfTopic(client::Client& client, const std::string& topic,
   result["groups_error"] = ErrorOrNull(listed.error);
 }
 
+json::value TiersOrNull(const std::map<client::TopicPartition, admin::TierOffsets>& tiers,
+                        const client::TopicPartition& partition) {
+  const auto found = tiers.find(partition);
+  if (found == tiers.end()) return nullptr;
+  return json::object{{"local_start", Exact(found->second.local_start)},
+                      {"uploaded_end", Exact(found->second.uploaded_end)}};
+}
+
 Result GetTopic(const Call& call) {
   ASSIGN_OR_RETURN(const auto name, call.input.Required<std::string>("topic"));
   ASSIGN_OR_RETURN(const admin::TopicsByName topics, admin::ReadTopicsByName(call.client, {name}));
@@ -124,6 +136,9 @@ Result GetTopic(const Call& call) {
   for (const auto& partition : page) shown.insert({name, partition.partition_index});
   // Offsets only grow, so reading them in this order keeps each at or below the next.
   const auto starts = admin::ListAvailableOffsets(call.client, topics, shown, client::kEarliest);
+  const bool is_tiered = call.is_tiered(name);
+  std::map<client::TopicPartition, admin::TierOffsets> tiers;
+  if (is_tiered) tiers = admin::ListTierOffsets(call.client, starts);
   json::object result;
   AddGroupsOfTopic(call.client, name, shown, result);
   const auto stables = admin::ListAvailableOffsets(call.client, topics, shown, client::kLatest,
@@ -144,8 +159,9 @@ Result GetTopic(const Call& call) {
         {"end", ExactOrNull(ends.at(key))},
         {"bytes", ExactOrNull(size == sizes.end() ? std::nullopt : std::optional(size->second))},
         {"error", ErrorOrNull(ends.at(key).status())}});
+    if (is_tiered) partitions.back().as_object()["tiers"] = TiersOrNull(tiers, key);
   }
-  result["topic"] = TopicSummaryJson(topic, read_only, moving, sizes);
+  result["topic"] = TopicSummaryJson(topic, is_tiered, read_only, moving, sizes);
   result["partitions"] = std::move(partitions);
   return result;
 }

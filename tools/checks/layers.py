@@ -65,7 +65,7 @@ LAYERS = {
                       "coordinator/transactions proto/kafka security",
     "broker/http": "broker broker/asio broker/config broker/security coordinator/metadata security",
     "broker/console": "broker broker/config broker/http broker/peers client client/formats client/schemas console "
-                      "security",
+                      "coordinator/metadata security",
     "broker/app": "broker broker/asio broker/cluster broker/config broker/console broker/gateway broker/http "
                   "broker/peers/auth broker/peers/grpc broker/peers/streams broker/peers/wire broker/peers/zookeeper "
                   "broker/replica broker/security security storage storage/stores",

@@ -62,7 +62,7 @@ END_TO_END = {
     "client/schemas/": "console/ console garam_schema*",
     "client/share/": "share_consumer",
     "common/": "clients compression",
-    "console/": "console/",
+    "console/": "console/ tiered_console",
     "coordinator/groups/": "groups/ labs",
     "coordinator/groups/share/": "share_groups/",
     "coordinator/metadata/": "admin configs layouts membership reassign recover upgrade",

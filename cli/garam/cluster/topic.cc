@@ -6,6 +6,7 @@
 #include <boost/json/object.hpp>
 #include <ostream>
 
+#include "absl/strings/match.h"
 #include "cli/garam/cluster/controller.h"
 #include "cli/garam/commands.h"
 #include "cli/garam/hints.h"
@@ -13,6 +14,7 @@
 #include "cli/garam/settings.h"
 #include "cli/shared/few_brokers.h"
 #include "client/admin/cluster_view.h"
+#include "client/admin/tier_offsets.h"
 #include "client/admin/topic_changes.h"
 #include "client/requests/offsets.h"
 #include "common/status.h"
@@ -101,14 +103,36 @@ boost::json::value NodeIdOrNull(int32_t node) {
   return node < 0 ? boost::json::value() : boost::json::value(node);
 }
 
+bool EnablesTiering(const client::Config& setting) {
+  return setting.name == "remote.storage.enable" &&
+         absl::EqualsIgnoreCase(setting.value.value_or(""), "true");
+}
+
+// Appends the numbers of offsets that are only remote, both remote and local, and only local.
+void AddTierCells(const std::map<client::TopicPartition, admin::TierOffsets>& tiers,
+                  const client::OffsetsAt& starts, const client::OffsetsAt& ends,
+                  const client::TopicPartition& partition, std::vector<Cell>& row) {
+  const auto found = tiers.find(partition);
+  if (found == tiers.end() || !ends.at(partition).ok()) {
+    for (int i = 0; i < 3; ++i) row.emplace_back(nullptr);
+    return;
+  }
+  const auto [local_start, uploaded_end] = found->second;
+  row.emplace_back(local_start - *starts.at(partition));
+  row.emplace_back(uploaded_end - local_start);
+  row.emplace_back(std::max<int64_t>(*ends.at(partition) - uploaded_end, 0));
+}
+
 // The partitions of `topic`. Only partitions that have a leader show offsets.
 Table PartitionsOfTopic(client::Client& client, const admin::Topic& topic,
-                        const client::ReadOnlyState& read_only) {
+                        const client::ReadOnlyState& read_only, bool is_tiered) {
   std::vector<client::TopicPartition> led;
   for (const auto& partition : topic.partitions) {
     if (partition.leader_id >= 0) led.push_back({*topic.name, partition.partition_index});
   }
   const client::OffsetsAt starts = client::ListOffsets(client, led, client::kEarliest);
+  std::map<client::TopicPartition, admin::TierOffsets> tiers;
+  if (is_tiered) tiers = admin::ListTierOffsets(client, starts);
   const client::OffsetsAt ends = client::ListOffsets(client, led, client::kLatest);
   const auto offset = [&](const client::OffsetsAt& offsets, int32_t partition) {
     const auto found = offsets.find({*topic.name, partition});
@@ -118,20 +142,25 @@ Table PartitionsOfTopic(client::Client& client, const admin::Topic& topic,
   auto partitions = topic.partitions;
   std::sort(partitions.begin(), partitions.end(),
             [](const auto& a, const auto& b) { return a.partition_index < b.partition_index; });
-  Table table(
-      {"partition", "leader", "replicas", "in_sync", "start_offset", "end_offset", "read_only"});
+  std::vector<std::string> columns{"partition", "leader",       "replicas",
+                                   "in_sync",   "start_offset", "end_offset"};
+  if (is_tiered) columns.insert(columns.end(), {"remote_only", "both", "local_only"});
+  columns.emplace_back("read_only");
+  Table table(std::move(columns));
   for (const auto& partition : partitions) {
     const int32_t index = partition.partition_index;
     const bool is_in_sync = partition.isr_nodes.size() == partition.replica_nodes.size();
     const bool is_read_only = read_only.partitions.contains({*topic.name, index});
-    table.Add({index,
-               {NodeIdOrNull(partition.leader_id),
-                partition.leader_id < 0 ? Colour::kBad : Colour::kNone},
-               ListOf(partition.replica_nodes),
-               {ListOf(partition.isr_nodes), is_in_sync ? Colour::kNone : Colour::kWarning},
-               offset(starts, index),
-               offset(ends, index),
-               {is_read_only, is_read_only ? Colour::kBad : Colour::kNone}});
+    std::vector<Cell> row{
+        index,
+        {NodeIdOrNull(partition.leader_id), partition.leader_id < 0 ? Colour::kBad : Colour::kNone},
+        ListOf(partition.replica_nodes),
+        {ListOf(partition.isr_nodes), is_in_sync ? Colour::kNone : Colour::kWarning},
+        offset(starts, index),
+        offset(ends, index)};
+    if (is_tiered) AddTierCells(tiers, starts, ends, {*topic.name, index}, row);
+    row.emplace_back(is_read_only, is_read_only ? Colour::kBad : Colour::kNone);
+    table.Add(std::move(row));
   }
   if (read_only.partitions.empty()) table.HideLastColumn();
   return table;
@@ -151,7 +180,8 @@ absl::Status DescribeTopic(Session& session, client::Client& client, const admin
   ASSIGN_OR_RETURN(const std::vector<client::Config> settings, std::move(described));
   ASSIGN_OR_RETURN(const client::ReadOnlyState read_only,
                    client::DescribeReadOnly(client, {*topic.name}));
-  const Table table = PartitionsOfTopic(client, topic, read_only);
+  const Table table =
+      PartitionsOfTopic(client, topic, read_only, std::ranges::any_of(settings, EnablesTiering));
   boost::json::object own;
   std::string text = fmt::format("{}  {}\n", session.terminal().Paint(*topic.name, Colour::kBold),
                                  topic.topic_id.ToString());

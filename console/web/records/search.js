@@ -9,7 +9,7 @@ import { PAGE_RECORDS, positionOf, readingOf, searchOf } from "./selection.js";
 import { t } from "./texts.js";
 
 const SHOWN_MATCHES_MAX = 500;
-// A search whose remaining partitions have no leader stops after this many steps.
+// A search whose remaining partitions cannot be read stops after this many steps.
 const STALLED_STEPS_MAX = 10;
 const STALL_PAUSE_MS = 500;
 
@@ -43,13 +43,16 @@ export class Search {
     const goal = this.#totals.matches + PAGE_RECORDS;
     this.#error = undefined;
     try {
-      for (let stalled = 0; this.#cursor !== null && this.#totals.matches < goal && stalled < STALLED_STEPS_MAX;) {
+      for (let stalled = 0, slowLookups = 0; this.#cursor !== null && this.#totals.matches < goal && stalled < STALLED_STEPS_MAX;) {
         this.#showStatus();
         if (stalled) await pause(STALL_PAUSE_MS);
         const input = { ...this.#request, limit: goal - this.#totals.matches, ...(this.#cursor && { cursor: this.#cursor }) };
         const step = await postQuery("/topics/{topic}/records/search", input, signal);
         stalled = step.offsets_read === "0" ? stalled + 1 : 0;
-        this.#add(step);
+        // The lookup of a remote time can outlast a request. The leader continues it, and keeps the downloads.
+        const isLookupSlow = !this.#cursor && input.start === "time" && step.failures.some(({ error }) => error.code === "REQUEST_TIMED_OUT");
+        if (!isLookupSlow || ++slowLookups === STALLED_STEPS_MAX) this.#add(step);
+        else stalled = 0;
       }
     } catch (error) {
       if (signal.aborted) return;
@@ -92,22 +95,23 @@ export class Search {
     const { page, table, status } = this.#screen;
     const { matches, read, left, bytes, unexamined, undecoded } = this.#totals;
     const isFinished = this.#cursor === null;
+    const isComplete = isFinished && !this.#missing.length;
     const clear = page.linkWith({ q: null, field: null, kind: null, comparison: null, in: null, case: null });
     update(status,
       h("div", { class: "row" },
-        h("strong", { role: "status" }, t(isFinished ? "finished" : this.#running ? "running" : "stopped")),
+        h("strong", { role: "status" }, t(isComplete ? "finished" : isFinished ? "incomplete" : this.#running ? "running" : "stopped")),
         h("span", { class: "muted" }, t("searched", { matches, read, total: read + left, bytes: formatBytes(bytes) })),
         h("div", { class: "row push" },
           !isFinished && (this.#running
             ? button(t("stop"), () => this.#stop(), { icon: "stop", small: true })
             : button(t("continue"), () => this.run(), { icon: "play", small: true })),
           h("a", { class: "button ghost small", href: clear }, t("clear")))),
-      progressBar(isFinished ? 1 : Number(read) / Number(read + left), t("progress"), isFinished ? "ok" : "info"),
+      progressBar(isFinished ? 1 : Number(read) / Number(read + left), t("progress"), isComplete ? "ok" : isFinished ? "warn" : "info"),
       matches > SHOWN_MATCHES_MAX && h("div", { class: "hint" }, t("lastMatches", { count: SHOWN_MATCHES_MAX })),
       doubtNotices(unexamined, undecoded),
       failureNotices([...this.#missing, ...this.#failures]),
       this.#error !== undefined && errorNotice(this.#error));
     if (matches) return;
-    table.update([], this.#error === undefined && emptyState({ icon: "search", title: t(isFinished ? "noMatches" : "noMatchesYet") }));
+    table.update([], this.#error === undefined && emptyState({ icon: "search", title: t(isComplete ? "noMatches" : "noMatchesYet") }));
   }
 }

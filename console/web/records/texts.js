@@ -83,6 +83,7 @@ export const t = defineTexts({
   progress: ["Search progress", "검색 진행률"],
   running: ["Searching", "검색 중"],
   stopped: ["Stopped", "중지됨"],
+  incomplete: ["Incomplete", "일부만 검색됨"],
   finished: ["Finished", "검색 완료"],
   searched: [
     "{matches} {matches|match|matches} · {read} of {total} offsets · {bytes} read",

@@ -24,7 +24,7 @@ const POLL_MS_PER_GROUP = 10;
 function drawHeader(page, topic) {
   page.setHeader({
     title: topic.name, back: true,
-    badges: [topic.is_internal && badge(t("internal")), healthBadges(topic)],
+    badges: [topic.is_internal && badge(t("internal")), topic.is_tiered && badge(t("tiered"), "info"), healthBadges(topic)],
     actions: [
       canReadRecords() &&
         h("a", { class: "button primary", href: link("records", { topic: topic.name }) }, icon("records"), t("records")),

@@ -29,7 +29,8 @@ export function sizeStat(topics) {
   const isKnown = !topics.length || topics.some(({ bytes }) => bytes !== null);
   const sum = topics.reduce((all, { bytes }) => all + Number(bytes), 0);
   const reason = topics.every(({ offline, partitions }) => offline === partitions) ? "sizeOffline" : "sizeUnknown";
-  return stat(t("size"), isKnown ? formatBytes(sum) : "–", { detail: t(isKnown ? "sizeDetail" : reason) });
+  const size = topics.some(({ is_tiered }) => is_tiered) ? "localSize" : "size";
+  return stat(t(size), isKnown ? formatBytes(sum) : "–", { detail: t(isKnown ? `${size}Detail` : reason) });
 }
 
 /**
@@ -70,8 +71,9 @@ function columns(contentsOf) {
     return policy.includes("delete") && isLimit(ms) ? Number(ms) : Infinity;
   };
   return [
-    { id: "name", title: t("name"), sort: ({ name }) => name, cell: ({ name, is_internal }) => [
-      h("a", { class: "name", href: link("topics", { topic: name }) }, name), is_internal && [" ", badge(t("internal"))]] },
+    { id: "name", title: t("name"), sort: ({ name }) => name, cell: ({ name, is_internal, is_tiered }) => [
+      h("a", { class: "name", href: link("topics", { topic: name }) }, name), is_internal && [" ", badge(t("internal"))],
+      is_tiered && [" ", badge(t("tiered"), "info")]] },
     { id: "health", title: t("health"), sort: (topic) => -severity(topic),
       cell: (topic) => h("div", { class: "row" }, healthBadges(topic)) },
     { id: "partitions", title: t("partitions"), numeric: true, wide: true, sort: ({ partitions }) => partitions,
@@ -81,7 +83,7 @@ function columns(contentsOf) {
     { id: "records", title: h("span", { title: t("recordCountHint") }, t("recordCount")), numeric: true,
       sort: ({ name }) => BigInt(contentsOf(name)?.offsets ?? -1), cell: ({ name }) => recordsCell(name, contentsOf(name)) },
     { id: "size", title: t("size"), numeric: true, wide: true, sort: ({ bytes }) => Number(bytes),
-      cell: ({ bytes }) => (bytes === null ? "–" : formatBytes(bytes)) },
+      cell: ({ bytes, is_tiered }) => (bytes === null ? "–" : is_tiered ? t("localBytes", { size: formatBytes(bytes) }) : formatBytes(bytes)) },
     { id: "retention", title: t("retention"), wide: true, sort: retentionMs, cell: ({ name }) => {
       const retention = contentsOf(name)?.retention;
       return retention ? retentionText(retention) : "–";

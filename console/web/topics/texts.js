@@ -10,6 +10,9 @@ export const t = defineTexts({
   replicationFactor: ["Replication factor", "복제 계수"],
   size: ["Size", "크기"],
   sizeDetail: ["Of one replica", "레플리카 하나 기준"],
+  localSize: ["Local size", "로컬 크기"],
+  localSizeDetail: ["Of one replica, without the object store", "레플리카 하나 기준, 오브젝트 스토리지 제외"],
+  localBytes: ["{size} local", "로컬 {size}"],
   sizeOffline: ["The partitions are offline", "파티션이 오프라인 상태입니다"],
   sizeUnknown: ["Sizes need Describe on the cluster", "크기를 보려면 클러스터 Describe 권한이 필요합니다"],
   health: ["Health", "상태"],
@@ -19,6 +22,7 @@ export const t = defineTexts({
   readOnlyCount: ["{count} read-only", "읽기 전용 {count}개"],
   underReplicatedCount: ["{count} under-replicated", "복제 부족 {count}개"],
   internal: ["Internal", "내부"],
+  tiered: ["Tiered", "계층형"],
   showInternal: ["Show internal topics", "내부 토픽 표시"],
   noTopics: ["No topics to show", "표시할 토픽이 없습니다"],
   noTopicsHint: [
@@ -61,6 +65,14 @@ export const t = defineTexts({
   offsetsHint: [
     "Compaction and transaction markers make the number of records smaller than the number of offsets.",
     "컴팩션과 트랜잭션 마커 때문에 레코드 수는 오프셋 수보다 적을 수 있습니다.",
+  ],
+  remoteOnly: ["Remote only", "원격에만"],
+  bothTiers: ["Remote and local", "원격과 로컬"],
+  localOnly: ["Local only", "로컬에만"],
+  tiersUnknown: ["The remote and local parts are unknown.", "원격 구간과 로컬 구간을 알 수 없습니다."],
+  tiersHint: [
+    "Remote records are in the object store, and local ones on the brokers' disks. The sizes count only the local ones.",
+    "원격 레코드는 오브젝트 스토리지에, 로컬 레코드는 브로커의 디스크에 있습니다. 크기에는 로컬 레코드만 포함됩니다.",
   ],
   moreGroups: ["Only the first {shown} of {count} groups are drawn.", "그룹 {count}개 중 처음 {shown}개만 표시합니다."],
   groupsIncomplete: ["Some groups may be missing: {reason}", "일부 그룹이 빠져 있을 수 있습니다: {reason}"],

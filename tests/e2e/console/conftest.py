@@ -2,12 +2,12 @@
 import os
 
 import pytest
-from playwright.sync_api import expect, sync_playwright
 
 from support.cluster import Cluster
-from support.console import browser, web_console
+from support.console import web_console
+from support.console.browser_fixtures import chromium, page
 
-expect.set_options(timeout=browser.TIMEOUT_MS)
+__all__ = ["chromium", "page"]
 
 
 @pytest.fixture(scope="module", autouse=True)
@@ -36,21 +36,3 @@ def three(make_cluster, broker_settings):
 def api(healthy):
     """The API of broker 1 of the shared cluster."""
     return web_console.Api(healthy[1])
-
-
-@pytest.fixture(scope="module")
-def chromium():
-    """Playwright occupies the thread's event loop, so it ends before the tests of another file run."""
-    with sync_playwright() as playwright:
-        yield browser.launch(playwright)
-
-
-@pytest.fixture
-def page(chromium):
-    """A tab in a new browser profile, 1400 px wide, in English and in the zone UTC+9."""
-    problems = []
-    context = browser.new_context(chromium, problems)
-    yield context.new_page()
-    context.unroute_all(behavior="ignoreErrors")
-    context.close()
-    assert not problems
