@@ -35,6 +35,6 @@ garam_library(garam_own_commands
   SOURCES garam/records/consume.cc garam/records/exact_json.cc garam/records/produce.cc garam/records/record_decoder.cc
           garam/records/record_encoder.cc garam/records/record_json.cc garam/terminal.cc
   COLD garam/
-  DEPS garam_backup garam_dead_letters garam_kafka_commands garam_experiment)
+  DEPS garam_backup garam_dead_letters garam_kafka_commands garam_experiment garam_stores)
 
 garam_program(garam SOURCES garam/main.cc DEPS garam_own_commands)

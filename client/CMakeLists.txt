@@ -1,4 +1,4 @@
-# The console links the first four libraries into the broker, so they must not use librdkafka.
+# The console links the first four libraries and garam_backup into the broker, so they must not use librdkafka.
 
 # The synchronous Kafka client.
 garam_library(garam_client
@@ -24,8 +24,8 @@ garam_library(garam_dead_letters SOURCES dead_letters/ DEPS garam_browse)
 garam_library(garam_backup
   SOURCES backup/
   COLD backup/acl_*.cc backup/copy_check.cc backup/cut.cc backup/deleted_keys.cc backup/log_sample.cc
-       backup/manifest.cc backup/plan.cc backup/share_groups.cc
-  DEPS garam_boost_json garam_browse garam_client absl::flat_hash_map)
+       backup/bucket_writer.cc backup/location.cc backup/manifest.cc backup/plan.cc backup/share_groups.cc backup/tiered/
+  DEPS garam_boost_json garam_browse garam_client garam_remote absl::flat_hash_map)
 
 # The producer of the commands.
 garam_library(garam_producer

@@ -21,9 +21,6 @@
 namespace garam::backup {
 namespace {
 
-// An interrupted backup loses the chunks since its last commit. Commits are this far apart, or
-// further if they would otherwise take more than a tenth of the time.
-constexpr std::chrono::seconds kCommitInterval{1};
 // The value of Topic::started_ms if tombstones may have been missed at any time.
 constexpr int64_t kLongAgoMs = 1;
 
@@ -53,7 +50,7 @@ absl::Status AcceptStaleSource(const BackupOptions& options, const Manifest& man
                                Meter& meter) {
   if (std::ranges::any_of(manifest.topics, [](const Topic& topic) { return topic.saved_ms > 0; })) {
     return client::ErrorWithHint(
-        fmt::format("--allow-stale could replace newer offsets in {}", options.directory),
+        fmt::format("--allow-stale could replace newer offsets in {}", options.location.name),
         "Name a new directory.");
   }
   meter.Warn("with --allow-stale, the backup may lack topics, records and offsets");
@@ -132,7 +129,7 @@ absl::Status SaveRecords(Source& source, client::Network& network, const BackupO
                          std::vector<Topic>& topics, const std::vector<size_t>& indexes,
                          BackupWriter& writer, Meter& meter) {
   Positions positions = SavedPositions(writer.manifest(), topics);
-  client::Time next_commit = network.Now() + kCommitInterval;
+  client::Time next_commit = network.Now() + writer.commit_interval();
   const auto sink = [&](Chunk& chunk) -> absl::Status {
     const Position& reached = positions[chunk.topic][static_cast<size_t>(chunk.partition)];
     chunk.topic = indexes[chunk.topic];
@@ -145,7 +142,8 @@ absl::Status SaveRecords(Source& source, client::Network& network, const BackupO
     const client::Time begin = network.Now();
     if (begin < next_commit) return absl::OkStatus();
     RETURN_IF_ERROR(writer.Commit());
-    next_commit = begin + kCommitInterval + 10 * (network.Now() - begin);
+    // Commits take at most a tenth of the time.
+    next_commit = begin + writer.commit_interval() + 10 * (network.Now() - begin);
     return absl::OkStatus();
   };
   if (options.freshness == Freshness::kMayBeStale) {
@@ -157,18 +155,20 @@ absl::Status SaveRecords(Source& source, client::Network& network, const BackupO
 
 // The indexes in `topics` of those whose entries keep keys that the source has deleted.
 absl::StatusOr<std::set<size_t>> FindTopicsWithDeletedKeys(
-    Source& source, const std::string& directory, int64_t now_ms, const std::vector<Topic>& topics,
-    const std::vector<size_t>& indexes, const Manifest& manifest, const Meter& meter) {
+    Source& source, const Location& location, int64_t now_ms, const std::vector<Topic>& topics,
+    const std::vector<size_t>& indexes, BackupWriter& writer, const Meter& meter) {
+  const Manifest& manifest = writer.manifest();
   std::set<size_t> found;
   for (size_t t = 0; t < topics.size(); ++t) {
     const int64_t since_ms = manifest.topics[indexes[t]].started_ms;
     const std::optional<int64_t> retention_ms = TombstoneRetentionMs(topics[t]);
     if (!retention_ms || since_ms == 0 || now_ms - since_ms < *retention_ms) continue;
+    RETURN_IF_ERROR(writer.MakeReadable());
     const auto read_copy = [&](LiveKeys& keys) {
       const auto is_wanted = [&](const Chunk& chunk) {
         return chunk.topic == indexes[t] && keys.Covers(chunk.partition);
       };
-      return ReadChunks(directory, manifest, {is_wanted},
+      return ReadChunks(location, manifest, {is_wanted},
                         [&](const Chunk& chunk) { return keys.AddCopied(chunk); });
     };
     ASSIGN_OR_RETURN(const bool keeps, KeepsDeletedKeys(source, topics[t], meter, read_copy));
@@ -183,8 +183,8 @@ absl::Status DropDeletedKeys(Source& source, client::Network& network, const Bac
                              BackupWriter& writer, Meter& meter) {
   const auto find = [&] {
     const auto elapsed = std::chrono::ceil<std::chrono::milliseconds>(network.Now() - begin);
-    return FindTopicsWithDeletedKeys(source, options.directory, options.now_ms + elapsed.count(),
-                                     topics, merged.indexes, writer.manifest(), meter);
+    return FindTopicsWithDeletedKeys(source, options.location, options.now_ms + elapsed.count(),
+                                     topics, merged.indexes, writer, meter);
   };
   ASSIGN_OR_RETURN(std::set<size_t> found, find());
   if (found.empty()) return absl::OkStatus();
@@ -213,7 +213,7 @@ absl::StatusOr<Saved> Backup(client::Client& client, client::Network& network,
   const client::Time begin = network.Now();
   ASSIGN_OR_RETURN(const kafka::MetadataResponse cluster, client.Cluster());
   ASSIGN_OR_RETURN(const std::unique_ptr<BackupWriter> writer,
-                   BackupWriter::Open(options.directory, cluster.cluster_id.value_or("")));
+                   BackupWriter::Open(options.location, cluster.cluster_id.value_or("")));
   Manifest& manifest = writer->manifest();
   const bool may_be_stale = options.freshness == Freshness::kMayBeStale;
   if (may_be_stale) RETURN_IF_ERROR(AcceptStaleSource(options, manifest, meter));
@@ -259,17 +259,17 @@ absl::StatusOr<Saved> Backup(client::Client& client, client::Network& network,
   return result;
 }
 
-absl::StatusOr<Manifest> Verify(const std::string& directory, Meter& meter) {
-  ASSIGN_OR_RETURN(Manifest manifest, ReadManifest(directory));
-  RETURN_IF_ERROR(CheckFileSizes(directory, manifest));
+absl::StatusOr<Manifest> Verify(const Location& location, Meter& meter) {
+  ASSIGN_OR_RETURN(Manifest manifest, ReadManifest(location));
+  RETURN_IF_ERROR(CheckFileSizes(location, manifest));
   for (const Topic& topic : manifest.topics) meter.WarnIfStale(topic);
   meter.Expect(manifest.topics, BeginningsOf(manifest.topics));
   const auto all = [](const Chunk&) { return true; };
-  RETURN_IF_ERROR(ReadChunks(directory, manifest, {.is_wanted = all, .checks_records = true},
-                             [&](Chunk& chunk) {
-                               meter.Add(chunk);
-                               return absl::OkStatus();
-                             }));
+  RETURN_IF_ERROR(
+      ReadChunks(location, manifest, {.is_wanted = all, .checks_records = true}, [&](Chunk& chunk) {
+        meter.Add(chunk);
+        return absl::OkStatus();
+      }));
   return manifest;
 }
 

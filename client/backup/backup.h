@@ -1,7 +1,7 @@
 // Makes and verifies backups (docs/backup.md).
 //
 // Threads: one.
-// Errors:  those of Client, or errors with a hint. After an error, the directory is still a valid
+// Errors:  those of Client, or errors with a hint. After an error, the location is still a valid
 //          backup, and the next run continues it.
 #pragma once
 
@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "client/backup/location.h"
 #include "client/backup/manifest.h"
 #include "client/backup/meter.h"
 #include "client/backup/source.h"
@@ -19,11 +20,11 @@
 namespace garam::backup {
 
 struct BackupOptions {
-  std::string directory;
+  Location location;
   TopicMatcher matches;
   int64_t now_ms = 0;                            // The wall time, which the manifest records.
   std::chrono::milliseconds transaction_wait{};  // For AwaitTransactions.
-  // A stale source is accepted only if no run has finished in the directory.
+  // A stale source is accepted only if no run has finished in the location.
   Freshness freshness = Freshness::kCurrent;
 };
 
@@ -40,6 +41,6 @@ absl::StatusOr<Saved> Backup(client::Client& client, client::Network& network,
                              const BackupOptions& options, Meter& meter);
 
 // Reads and checks every record of a backup.
-absl::StatusOr<Manifest> Verify(const std::string& directory, Meter& meter);
+absl::StatusOr<Manifest> Verify(const Location& location, Meter& meter);
 
 }  // namespace garam::backup

@@ -1,17 +1,20 @@
-// Adds chunks to a backup directory. The directory is a valid backup at every moment: it holds what
-// the last Commit listed in the manifest.
+// Adds chunks to a backup. The backup is valid at every moment: it holds what the last Commit
+// listed in the manifest.
 //
 // Threads: one.
-// Errors:  those of client/backup/file.h. After an error, only destroy the writer.
+// Errors:  those of client/backup/file.h and location.h. After an error, only destroy the writer.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
+#include <utility>
 
 #include "absl/status/statusor.h"
-#include "client/backup/file.h"
+#include "client/backup/location.h"
 #include "client/backup/manifest.h"
 
 namespace garam::backup {
@@ -19,15 +22,18 @@ namespace garam::backup {
 class BackupWriter {
  public:
   static constexpr int64_t kFileBytes = 256 << 20;
+  // A data file in an object store is written and read whole, in memory.
+  static constexpr int64_t kObjectBytes = 32 << 20;
 
-  // Creates or continues the backup of a cluster, and locks the directory. Fails if the directory
-  // is locked, holds the backup of another cluster, or holds other files and no backup. A data
-  // file ends once it has `file_bytes`.
-  static absl::StatusOr<std::unique_ptr<BackupWriter>> Open(const std::string& directory,
-                                                            const std::string& cluster_id,
-                                                            int64_t file_bytes = kFileBytes);
-  // Removes the bytes that were not committed, so that a full disk has space again.
-  ~BackupWriter();
+  // Creates or continues the backup of a cluster. Fails if the location holds the backup of another
+  // cluster, or other files and no backup. A data file ends once it has `file_bytes`.
+  //
+  // It locks a directory, and fails if that is locked. An object store has no lock: there, Commit
+  // fails if another writer has committed.
+  static absl::StatusOr<std::unique_ptr<BackupWriter>> Open(
+      const Location& location, const std::string& cluster_id,
+      std::optional<int64_t> file_bytes = std::nullopt);
+  virtual ~BackupWriter() = default;
 
   // The manifest that the next Commit writes. The caller may add topics and partitions.
   Manifest& manifest() { return manifest_; }
@@ -37,20 +43,30 @@ class BackupWriter {
   absl::Status Append(const Chunk& chunk, int32_t leader_epoch);
 
   // Makes the appended chunks and the manifest durable.
-  absl::Status Commit();
+  virtual absl::Status Commit() = 0;
+  // Lets ReadChunks find every chunk that manifest() lists.
+  virtual absl::Status MakeReadable() = 0;
+  // An interrupted backup loses the chunks since its last commit, so commit this often.
+  virtual std::chrono::seconds commit_interval() const = 0;
+
+ protected:
+  BackupWriter(Manifest manifest, int64_t file_bytes)
+      : file_bytes_(file_bytes), manifest_(std::move(manifest)) {}
+
+  // The errors for a location that Open must not use.
+  static absl::Status NotABackup(const Location& location, const std::string& other_file);
+  static absl::Status CheckContinues(const Location& location, const Manifest& manifest,
+                                     const std::string& cluster_id);
 
  private:
-  BackupWriter(std::string directory, File lock, Manifest manifest, int64_t file_bytes);
-  absl::Status RemoveUncommitted();
+  // Writes a chunk after the listed bytes of the manifest's last data file. If no file is open, it
+  // first adds one to the manifest.
+  virtual absl::Status Write(std::string_view header, std::string_view batches) = 0;
+  // Commits, and closes the data file.
+  virtual absl::Status EndFile() = 0;
 
-  const std::string directory_;
-  const File lock_;
   const int64_t file_bytes_;
   Manifest manifest_;
-  std::optional<File> file_;  // The last data file, if this writer has begun it and it is not full.
-  // The data files that a manifest on the disk may list, and the size of the last one.
-  size_t committed_files_;
-  int64_t committed_bytes_;
 };
 
 }  // namespace garam::backup

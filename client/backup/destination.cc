@@ -51,6 +51,23 @@ absl::Status AlterTopic(client::Client& client, const Topic& topic,
   return status.ok() ? status : ErrorAbout(topic.name, status);
 }
 
+// A cluster with a broker of an earlier release lacks the level of some configurations.
+bool IsRejectedConfig(const absl::Status& status) {
+  const kafka::ErrorCode code = client::CodeOf(status);
+  return code == kafka::ErrorCode::kInvalidConfig || code == kafka::ErrorCode::kUnsupportedVersion;
+}
+
+// The keys that have an effect only in a tiered topic.
+bool DependsOnTiering(const std::string& key) {
+  return key != kTieringConfig && (key.starts_with("local.") || key.starts_with("remote."));
+}
+
+// The order in which single changes are valid: the local retention must not exceed the total one.
+int StageOfChange(const client::ConfigChange& change) {
+  if (change.name == kTieringConfig) return 1;
+  return DependsOnTiering(change.name) ? 2 : 0;
+}
+
 }  // namespace
 
 Destination::Destination(client::Client& client, client::Network& network, Meter& meter,
@@ -206,8 +223,17 @@ absl::Status Destination::UpdateConfigs(const Topic& topic) {
   }
   if (changes.empty()) return absl::OkStatus();
   const absl::Status together = AlterTopic(client_, topic, changes);
-  RETURN_IF_ERROR(Ignoring(kafka::ErrorCode::kInvalidConfig, together));
+  if (!IsRejectedConfig(together)) RETURN_IF_ERROR(together);
+  std::ranges::stable_sort(changes, {}, StageOfChange);
   for (const auto& [key, value] : changes) {
+    // The cluster would accept the key, and could not be rolled back afterwards.
+    if (!together.ok() && DependsOnTiering(key) && !options_.overrides.contains(key) &&
+        rejected_.contains({topic.name, kTieringConfig, "true"})) {
+      rejected_.insert({topic.name, key, value.value_or("")});
+      meter_.Warn(fmt::format("skipping {}={}, because topic {} is not tiered", key,
+                              value.value_or(""), topic.name));
+      continue;
+    }
     const absl::Status status =
         together.ok() ? together : AlterTopic(client_, topic, {{key, value}});
     if (status.ok()) {
@@ -215,8 +241,7 @@ absl::Status Destination::UpdateConfigs(const Topic& topic) {
       if (value) current.own[key] = *value;
       continue;
     }
-    if (options_.overrides.contains(key)) return status;
-    RETURN_IF_ERROR(Ignoring(kafka::ErrorCode::kInvalidConfig, status));
+    if (options_.overrides.contains(key) || !IsRejectedConfig(status)) return status;
     rejected_.insert({topic.name, key, value.value_or("")});
     meter_.Warn(fmt::format("skipping {}={}, which Garam rejects for {}", key, value.value_or(""),
                             std::string(status.message())));

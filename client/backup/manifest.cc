@@ -48,6 +48,7 @@ json::object ToJson(const Partition& partition) {
                       {"groups", std::move(groups)}};
   if (!share_starts.empty()) object["share_starts"] = std::move(share_starts);
   if (partition.is_end_deleted) object["end_deleted"] = 1;
+  if (partition.uploaded_end > 0) object["uploaded_end"] = partition.uploaded_end;
   return object;
 }
 
@@ -161,6 +162,7 @@ Partition ReadPartition(FieldReader& read, const json::value& object) {
   partition.start_offset = read.Number(object, "start_offset", 0, partition.end.offset);
   partition.records = read.Number(object, "records", 0, partition.end.offset);
   partition.is_end_deleted = read.OptionalNumber(object, "end_deleted", 1) == 1;
+  partition.uploaded_end = read.OptionalNumber(object, "uploaded_end", kRestoredOffsetMax);
   for (const json::value& group : read.Items(object, "groups")) {
     partition.groups[read.Text(group, "id")] = {read.Number(group, "offset", 0, INT64_MAX),
                                                 read.Text(group, "metadata")};
@@ -227,6 +229,10 @@ json::value ParseJson(std::string_view text) {
 }  // namespace
 
 std::string DataFileName(size_t index) { return fmt::format("{:08}.data", index + 1); }
+
+std::string DataObjectName(const Manifest& manifest, size_t index) {
+  return fmt::format("{:08}-{:08x}.data", index + 1, manifest.files[index].crc);
+}
 
 std::string SealManifest(std::string_view body) {
   const json::object head{

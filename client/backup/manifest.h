@@ -37,6 +37,9 @@ struct Manifest {
 // The name of Manifest::files[index]. The manifest holds no file names, so it cannot refer to a
 // file outside its directory.
 std::string DataFileName(size_t index);
+// Its key in an object store. The key has the checksum, so a concurrent run cannot replace the file
+// with other chunks.
+std::string DataObjectName(const Manifest& manifest, size_t index);
 
 std::string EncodeManifest(const Manifest& manifest);
 // Adds the first line, which has the format version and the checksum of `body`.

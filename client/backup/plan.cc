@@ -94,6 +94,10 @@ std::optional<int64_t> TombstoneRetentionMs(const Topic& topic) {
   return compacts ? std::optional(retention_ms) : std::nullopt;
 }
 
+bool HasTrueConfig(const Topic& topic, const std::string& key) {
+  return HasValue(topic.configs, key, "true");
+}
+
 Positions SavedPositions(const Manifest& manifest, const std::vector<Topic>& topics) {
   const std::map<std::string, size_t> saved = IndexesByName(manifest.topics);
   Positions positions = BeginningsOf(topics);

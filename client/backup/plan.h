@@ -32,6 +32,10 @@ void KeepPortableConfigs(const Configs& own, const Configs& defaults, Topic& top
 // For how long the source keeps the topic's tombstones, if it compacts the topic.
 std::optional<int64_t> TombstoneRetentionMs(const Topic& topic);
 
+inline constexpr char kTieringConfig[] = "remote.storage.enable";
+// Whether the topic's own configuration has `key` with the value true.
+bool HasTrueConfig(const Topic& topic, const std::string& key);
+
 // ---- Backup
 
 // Where the backup ends for each partition of `topics`. Offset 0 if it has no topic with that id.

@@ -50,8 +50,9 @@ absl::Status CheckReachesBack(const Manifest& manifest, const Topic& topic, int6
                   topic.name));
 }
 
-absl::StatusOr<Selected> SelectTopics(const Manifest& manifest, const RestoreOptions& options,
+absl::StatusOr<Selected> SelectTopics(const RestoreSource& source, const RestoreOptions& options,
                                       Meter& meter) {
+  const Manifest& manifest = source.manifest;
   Selected selected;
   for (size_t i = 0; i < manifest.topics.size(); ++i) {
     const Topic& topic = manifest.topics[i];
@@ -72,9 +73,8 @@ absl::StatusOr<Selected> SelectTopics(const Manifest& manifest, const RestoreOpt
   }
   if (!options.with_groups) RemoveGroups(selected.topics);
   if (selected.topics.empty()) {
-    return client::ErrorWithHint(
-        fmt::format("{} has no matching topic to restore", options.directory),
-        "`garam backup --verify DIR` lists the topics of a backup.");
+    return client::ErrorWithHint(fmt::format("{} has no matching topic to restore", source.name),
+                                 "`garam backup --verify DIR` lists the topics of a backup.");
   }
   RETURN_IF_ERROR(RenameTopics(options.renames, selected.topics));
   return selected;
@@ -96,10 +96,19 @@ absl::Status CheckSameBackup(const Destination& destination, const std::vector<T
 
 }  // namespace
 
-absl::StatusOr<std::vector<Topic>> Restore(const RestoreOptions& options, Destination& destination,
+absl::StatusOr<RestoreSource> OpenBackup(const Location& location) {
+  ASSIGN_OR_RETURN(Manifest read, ReadManifest(location));
+  return RestoreSource{location.name, std::move(read),
+                       [location](const Manifest& manifest, ChunkFilter is_wanted, ChunkSink sink) {
+                         return ReadChunks(location, manifest, {is_wanted}, sink);
+                       }};
+}
+
+absl::StatusOr<std::vector<Topic>> Restore(const RestoreSource& source,
+                                           const RestoreOptions& options, Destination& destination,
                                            Meter& meter) {
-  ASSIGN_OR_RETURN(const Manifest manifest, ReadManifest(options.directory));
-  ASSIGN_OR_RETURN(const Selected selected, SelectTopics(manifest, options, meter));
+  const Manifest& manifest = source.manifest;
+  ASSIGN_OR_RETURN(const Selected selected, SelectTopics(source, options, meter));
   if (const auto until_ms = destination.options().until_ms;
       until_ms && !options.allows_incomplete) {
     for (const auto& index : selected.indexes) {
@@ -131,7 +140,7 @@ absl::StatusOr<std::vector<Topic>> Restore(const RestoreOptions& options, Destin
            chunk.to > positions[index->second][static_cast<size_t>(chunk.partition)].offset;
   };
   RETURN_IF_ERROR(destination.Write(topics, [&](ChunkSink write) {
-    return ReadChunks(options.directory, manifest, {is_wanted}, [&](Chunk& chunk) -> absl::Status {
+    return source.read(manifest, is_wanted, [&](Chunk& chunk) -> absl::Status {
       chunk.topic = selected.indexes.at(chunk.topic);
       Position& position = positions[chunk.topic][static_cast<size_t>(chunk.partition)];
       ASSIGN_OR_RETURN(const bool is_last,
@@ -147,11 +156,12 @@ absl::StatusOr<std::vector<Topic>> Restore(const RestoreOptions& options, Destin
   return topics;
 }
 
-absl::StatusOr<RestoredSecurity> ReadRestoredSecurity(const RestoreOptions& options, Meter& meter) {
-  ASSIGN_OR_RETURN(const Manifest manifest, ReadManifest(options.directory));
+absl::StatusOr<RestoredSecurity> ReadRestoredSecurity(const RestoreSource& source,
+                                                      const RestoreOptions& options, Meter& meter) {
+  const Manifest& manifest = source.manifest;
   AclScope scope{.is_selective = options.is_selective};
   if (!manifest.topics.empty()) {
-    ASSIGN_OR_RETURN(const Selected selected, SelectTopics(manifest, options, meter));
+    ASSIGN_OR_RETURN(const Selected selected, SelectTopics(source, options, meter));
     for (const auto& [in_manifest, in_selection] : selected.indexes) {
       const Topic& topic = selected.topics[in_selection];
       scope.topics.emplace(SourceNameOf(manifest.topics[in_manifest].name), topic.name);

@@ -1,4 +1,5 @@
-// Restores a backup into a Garam cluster (docs/backup.md).
+// Restores a backup, or the contents of a tiered cluster's object store, into a Garam cluster
+// (docs/backup.md).
 //
 // Threads: one.
 // Errors:  those of Client, or errors with a hint. After an error, the topics stay closed to
@@ -6,12 +7,15 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
 #include "client/backup/destination.h"
+#include "client/backup/location.h"
+#include "client/backup/manifest.h"
 #include "client/backup/meter.h"
 #include "client/backup/source.h"
 #include "client/requests/users.h"
@@ -19,8 +23,18 @@
 
 namespace garam::backup {
 
+// What is restored.
+struct RestoreSource {
+  std::string name;  // For messages.
+  Manifest manifest;
+  // Passes the chunks of the manifest's topics that the filter accepts to the sink.
+  std::function<absl::Status(const Manifest&, ChunkFilter, ChunkSink)> read;
+};
+
+// Reads the backup's manifest.
+absl::StatusOr<RestoreSource> OpenBackup(const Location& location);
+
 struct RestoreOptions {
-  std::string directory;
   TopicMatcher matches;       // Gets the names in the backup.
   bool is_selective = false;  // Only some topics were asked for.
   std::map<std::string, std::string> renames{};
@@ -29,7 +43,8 @@ struct RestoreOptions {
 };
 
 // Returns the restored topics, with their new names.
-absl::StatusOr<std::vector<Topic>> Restore(const RestoreOptions& options, Destination& destination,
+absl::StatusOr<std::vector<Topic>> Restore(const RestoreSource& source,
+                                           const RestoreOptions& options, Destination& destination,
                                            Meter& meter);
 
 struct RestoredSecurity {
@@ -37,7 +52,8 @@ struct RestoredSecurity {
   std::vector<client::User> users;
 };
 
-// Reads the backup's manifest, and changes nothing.
-absl::StatusOr<RestoredSecurity> ReadRestoredSecurity(const RestoreOptions& options, Meter& meter);
+// Changes nothing.
+absl::StatusOr<RestoredSecurity> ReadRestoredSecurity(const RestoreSource& source,
+                                                      const RestoreOptions& options, Meter& meter);
 
 }  // namespace garam::backup

@@ -42,6 +42,7 @@ struct Partition {
   std::map<std::string, GroupOffset> groups{};    // By group id.
   std::map<std::string, int64_t> share_starts{};  // The start offsets of share groups.
   bool is_end_deleted = false;  // In a backup: the source had deleted all offsets before `end`.
+  int64_t uploaded_end = 0;     // In a snapshot: the object store had the offsets below it.
 
   friend bool operator==(const Partition&, const Partition&) = default;
 };
@@ -86,6 +87,8 @@ struct Chunk {
 
 // Receives the chunks of each partition in order. It may modify the chunk.
 using ChunkSink = absl::FunctionRef<absl::Status(Chunk& chunk)>;
+// Gets a chunk without its batches.
+using ChunkFilter = absl::FunctionRef<bool(const Chunk&)>;
 
 // The partitions' ends.
 inline Positions EndsOf(const std::vector<Topic>& topics) {

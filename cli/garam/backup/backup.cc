@@ -1,7 +1,6 @@
 // garam backup, garam restore and garam migrate.
 #include "client/backup/backup.h"
 
-#include <fmt/chrono.h>
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -10,6 +9,7 @@
 #include <ostream>
 
 #include "cli/garam/backup/backup_security.h"
+#include "cli/garam/backup/backup_store.h"
 #include "cli/garam/commands.h"
 #include "cli/garam/groups/group_reset.h"
 #include "cli/garam/hints.h"
@@ -130,17 +130,15 @@ absl::StatusOr<int> VerifyBackup(Session& session, backup::Meter& meter) {
   if (session.options().Has("topic")) {
     return ErrorWithHint("--verify checks the whole backup", "Remove --topic.");
   }
-  const std::string& directory = session.words().front();
-  ASSIGN_OR_RETURN(const backup::Manifest manifest, backup::Verify(directory, meter));
+  ASSIGN_OR_RETURN(const backup::Location location, OpenLocation(session.words().front()));
+  ASSIGN_OR_RETURN(const backup::Manifest manifest, backup::Verify(location, meter));
   session.EndProgress();
   Table table({"topic", "partitions", "records", "groups", "saved"});
   bool has_saved_topic = false;
   for (const backup::Topic& topic : manifest.topics) {
     int64_t records = 0;
     for (const backup::Partition& partition : topic.partitions) records += partition.records;
-    // The limit is the end of the year 9999.
-    const std::time_t saved_s = std::min<int64_t>(topic.saved_ms / 1000, 253'402'300'799);
-    const std::string saved = fmt::format("{:%FT%TZ}", fmt::gmtime(saved_s));
+    const std::string saved = SavedTimeText(topic.saved_ms);
     table.Add({topic.name, topic.partitions.size(), records, backup::GroupsOf({topic}).size(),
                OrNull(topic.saved_ms > 0 ? std::optional(saved) : std::nullopt)});
     if (topic.saved_ms > 0) {
@@ -151,8 +149,9 @@ absl::StatusOr<int> VerifyBackup(Session& session, backup::Meter& meter) {
   }
   session.Print(table);
   if (!has_saved_topic) {
-    return ErrorWithHint(fmt::format("{} is intact, but has no completely saved topic", directory),
-                         "Run `garam backup` again; it continues where it stopped.");
+    return ErrorWithHint(
+        fmt::format("{} is intact, but has no completely saved topic", location.name),
+        "Run `garam backup` again; it continues where it stopped.");
   }
   if (!session.wants_json()) {
     session.invocation().out
@@ -166,7 +165,8 @@ absl::StatusOr<int> RunBackup(Session& session) {
   ASSIGN_OR_RETURN(backup::Meter meter, MakeMeter(session));
   if (session.options().Has("verify")) return VerifyBackup(session, meter);
   ASSIGN_OR_RETURN(const backup::TopicMatcher matches, MakeMatcher(session.options()));
-  backup::BackupOptions wanted{session.words().front(), matches, WallTimeMs()};
+  ASSIGN_OR_RETURN(const backup::Location location, OpenLocation(session.words().front()));
+  backup::BackupOptions wanted{location, matches, WallTimeMs()};
   ASSIGN_OR_RETURN(wanted.transaction_wait, ParseSeconds(session.options(), "transaction-wait",
                                                          kDefaultTransactionWaitSeconds));
   if (session.options().Has("allow-stale")) wanted.freshness = backup::Freshness::kMayBeStale;
@@ -226,33 +226,55 @@ absl::StatusOr<std::unique_ptr<backup::Destination>> MakeDestination(Session& se
                                                std::move(wanted));
 }
 
+// `tiered` is null if the source is a backup.
+absl::StatusOr<int> RestoreFrom(Session& session, const backup::RestoreSource& source,
+                                const backup::StoredCluster* tiered,
+                                const backup::RestoreOptions& wanted,
+                                backup::Destination& destination, backup::Meter& meter) {
+  const bool is_only_acls = session.options().Has("only-acls");
+  ASSIGN_OR_RETURN(const auto saved, backup::ReadRestoredSecurity(source, wanted, meter));
+  std::vector<backup::Topic> topics;
+  if (!is_only_acls) {
+    ASSIGN_OR_RETURN(topics, backup::Restore(source, wanted, destination, meter));
+  } else if (saved.acls.empty()) {
+    return ErrorWithHint(fmt::format("{} has no ACLs to add", source.name),
+                         "A backup has ACLs only if its source has an authorizer, and its user "
+                         "may describe the cluster.");
+  }
+  // The ACLs come last, so that a restore that finds an existing topic grants nothing on it.
+  ASSIGN_OR_RETURN(SecurityReport report, CopySecurity(session, saved.acls, saved.users, meter));
+  int code = 0;
+  if (is_only_acls) {
+    code = PrintAddedAcls(session, report);
+  } else {
+    if (tiered != nullptr) {
+      for (const auto& field : ReportLacks(*tiered, WallTimeMs(), meter)) {
+        report.json[field.key()] = field.value();
+      }
+      code = report.has_skipped_acls ? 1 : 0;
+    }
+    PrintCopied(session, "Restored", topics, meter.progress(), report);
+  }
+  if (tiered != nullptr) RETURN_IF_ERROR(CheckAllRestored(*tiered, wanted));
+  return code;
+}
+
 absl::StatusOr<int> RunRestore(Session& session) {
   const Options& options = session.options();
   ASSIGN_OR_RETURN(backup::Meter meter, MakeMeter(session));
   ASSIGN_OR_RETURN(const backup::TopicMatcher matches, MakeMatcher(options));
   ASSIGN_OR_RETURN(const auto renames, ParseRenames(options));
   ASSIGN_OR_RETURN(const auto destination, MakeDestination(session, meter));
-  const backup::RestoreOptions wanted{.directory = session.words().front(),
-                                      .matches = matches,
+  const backup::RestoreOptions wanted{.matches = matches,
                                       .is_selective = options.Has("topic"),
                                       .renames = renames,
                                       .with_groups = !options.Has("no-groups"),
                                       .allows_incomplete = options.Has("allow-incomplete")};
-  ASSIGN_OR_RETURN(const auto saved, backup::ReadRestoredSecurity(wanted, meter));
-  std::vector<backup::Topic> topics;
-  if (!options.Has("only-acls")) {
-    ASSIGN_OR_RETURN(topics, backup::Restore(wanted, *destination, meter));
-  } else if (saved.acls.empty()) {
-    return ErrorWithHint(fmt::format("{} has no ACLs to add", wanted.directory),
-                         "A backup has ACLs only if its source has an authorizer, and its user "
-                         "may describe the cluster.");
-  }
-  // The ACLs come last, so that a restore that finds an existing topic grants nothing on it.
-  ASSIGN_OR_RETURN(const SecurityReport security,
-                   CopySecurity(session, saved.acls, saved.users, meter));
-  if (options.Has("only-acls")) return PrintAddedAcls(session, security);
-  PrintCopied(session, "Restored", topics, meter.progress(), security);
-  return 0;
+  ASSIGN_OR_RETURN(const backup::Location location, OpenLocation(session.words().front()));
+  ASSIGN_OR_RETURN(const auto tiered, OpenIfTiered(session, location, wanted, meter));
+  if (tiered) return RestoreFrom(session, tiered->source, &*tiered, wanted, *destination, meter);
+  ASSIGN_OR_RETURN(const backup::RestoreSource source, backup::OpenBackup(location));
+  return RestoreFrom(session, source, nullptr, wanted, *destination, meter);
 }
 
 std::vector<client::User> SourceUsers(client::Client& source, backup::Meter& meter) {
@@ -402,7 +424,9 @@ constexpr Option kRestoreOptions[] = {
     kCopyNoGroupsOption,
     kCopyAclsOption,
     kCopyOnlyAclsOption,
-    {.name = "allow-incomplete", .help = "Also restore topics whose first backup did not finish."},
+    {.name = "allow-incomplete",
+     .help =
+         "Also restore topics whose first backup did not finish, or whose objects are missing."},
     kCopyRateOption,
 };
 constexpr Option kMigrateOptions[] = {
@@ -440,21 +464,26 @@ std::span<const Action> BackupActions() {
       {"", "DIR", "Save topics and the offsets of their groups from a Garam or Kafka cluster.",
        "garam backup /backups/main\n"
        "garam backup /backups/orders --topic 'orders.*' --rate 20M\n"
+       "garam backup s3://bucket/backups/main\n"
        "garam backup --verify /backups/main",
        kBackupOptions, RunBackup,
-       "A later run with the same DIR adds only the new records, also after an interruption."},
+       "A later run with the same DIR adds only the new records, also after an interruption.\n"
+       "DIR can be s3://BUCKET/PREFIX; the AWS variables or files then give the endpoint and "
+       "keys."},
   };
   return kActions;
 }
 
 std::span<const Action> RestoreActions() {
   static constexpr Action kActions[] = {
-      {"", "DIR", "Restore a backup as new topics, with the same offsets.",
+      {"", "DIR", "Restore a backup or a tiered cluster as new topics, with the same offsets.",
        "garam restore /backups/main\n"
+       "garam restore s3://bucket/prefix --acls\n"
        "garam restore /backups/main -t orders --rename orders=orders-old --until 2030-01-31T12:00",
        kRestoreOptions, RunRestore,
        "The topics reject producers until the restore has finished. After an interruption, run\n"
-       "the same command again."},
+       "the same command again. DIR is a backup, or the object store of a cluster with tiered\n"
+       "storage. For s3://BUCKET/PREFIX, the AWS variables or files give the endpoint and keys."},
   };
   return kActions;
 }

@@ -1,0 +1,205 @@
+#include "client/backup/tiered/stored_cluster.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include "client/backup/plan.h"
+#include "client/backup/tiered/segment_reader.h"
+#include "client/backup/tiered/snapshots.h"
+#include "client/backup/tiered/store_listing.h"
+#include "common/status.h"
+
+namespace garam::backup {
+namespace {
+
+absl::Status ReadNewestSnapshot(storage::ObjectStore& store, const std::string& prefix,
+                                StoredCluster& cluster) {
+  const Snapshots snapshots(store, prefix);
+  ASSIGN_OR_RETURN(const SnapshotListing listing, snapshots.List());
+  for (auto each = listing.snapshots.rbegin(); each != listing.snapshots.rend(); ++each) {
+    absl::StatusOr<Manifest> manifest = snapshots.Read(*each);
+    if (absl::IsDataLoss(manifest.status())) {
+      cluster.faults.emplace_back(manifest.status().message());
+      continue;
+    }
+    ASSIGN_OR_RETURN(cluster.source.manifest, std::move(manifest));
+    cluster.snapshot_ms = each->current_ms;
+    return absl::OkStatus();
+  }
+  cluster.faults.push_back(
+      fmt::format("{}/{}{} has no intact snapshot", store.name(), prefix, kSnapshotPrefix));
+  return absl::OkStatus();
+}
+
+void AddUnknownTopics(const std::map<Uuid, ListedTopic>& listed, const RestoreOptions& options,
+                      StoredCluster& cluster) {
+  constexpr int32_t kReplicasOfUnknownTopic = 3;
+  std::vector<Topic>& topics = cluster.source.manifest.topics;
+  std::set<Uuid> known;
+  for (const Topic& topic : topics) known.insert(topic.id);
+  const auto has_records = [](const auto& each) { return !each.second.segments.empty(); };
+  for (const auto& [id, partitions] : listed) {
+    if (known.contains(id) || std::ranges::none_of(partitions, has_records)) continue;
+    if (!options.renames.contains(id.ToString())) {
+      cluster.unknown_topics.push_back(id.ToString());
+      continue;
+    }
+    // The topic's retention is unknown, and the default could delete its records.
+    topics.push_back({.name = id.ToString(),
+                      .id = id,
+                      .replicas = kReplicasOfUnknownTopic,
+                      .configs = {{kTieringConfig, "true"}, {"retention.ms", "-1"}}});
+  }
+}
+
+class StoredTopicPlanner {
+ public:
+  StoredTopicPlanner(storage::ObjectStore& store, std::string prefix, StoredCluster& cluster)
+      : store_(store), prefix_(std::move(prefix)), cluster_(cluster) {}
+
+  absl::Status Plan(size_t index, ListedTopic listed) {
+    Topic& topic = cluster_.source.manifest.topics[index];
+    // The objects that remain after tiering was disabled are being deleted.
+    if (!HasTrueConfig(topic, kTieringConfig) &&
+        HasTrueConfig(topic, "remote.log.delete.on.disable")) {
+      listed.clear();
+    }
+    // Partitions may have been added since the snapshot.
+    if (!listed.empty() && listed.rbegin()->first >= std::ssize(topic.partitions)) {
+      topic.partitions.resize(static_cast<size_t>(listed.rbegin()->first) + 1);
+    }
+    for (int32_t i = 0; i < std::ssize(topic.partitions); ++i) {
+      planned_.push_back({index, i, fmt::format("{}{}/{}/", prefix_, topic.id.ToString(), i)});
+      RETURN_IF_ERROR(PlanPartition(topic, listed[i], planned_.back()));
+    }
+    return absl::OkStatus();
+  }
+
+  std::vector<StoredPartition> TakePlanned() { return std::move(planned_); }
+
+ private:
+  using Cause = LackedOffsets::Cause;
+
+  // It replaces the snapshot's offsets with those that will be restored.
+  absl::Status PlanPartition(Topic& topic, const ListedPartition& listed, StoredPartition& stored) {
+    Partition& partition = topic.partitions[static_cast<size_t>(stored.partition)];
+    const std::optional<storage::StartMarker> marker = MarkerOf(topic, listed, stored);
+    int64_t listed_end = 0;
+    if (marker) {
+      stored.start_offset = marker->start.value();
+      ASSIGN_OR_RETURN(listed_end, ChooseSegments(topic, listed, *marker, stored));
+    }
+    const int64_t from = std::max(listed_end, partition.start_offset);
+    AddMissing(topic, stored, {from, partition.uploaded_end});
+    const bool is_tiered = marker || HasTrueConfig(topic, kTieringConfig);
+    AddLacked(is_tiered ? Cause::kNotUploaded : Cause::kNotTiered, topic, stored,
+              {std::max(from, partition.uploaded_end), partition.end.offset});
+    partition.start_offset = stored.start_offset;
+    partition.end = {stored.start_offset};
+    for (const storage::RemoteSegment& segment : stored.segments) {
+      partition.end.offset = std::max(partition.end.offset, segment.end.value());
+    }
+    return absl::OkStatus();
+  }
+
+  // A leader stores a marker before the first segment of a generation.
+  std::optional<storage::StartMarker> MarkerOf(const Topic& topic, const ListedPartition& listed,
+                                               const StoredPartition& stored) {
+    if (listed.segments.empty() || !HasTrueConfig(topic, kTieringConfig)) return listed.marker;
+    const int64_t generation =
+        std::ranges::max(listed.segments, {}, &storage::RemoteSegment::generation).generation;
+    if (listed.marker && listed.marker->generation >= generation) return listed.marker;
+    cluster_.faults.push_back(fmt::format(
+        "{}-{}: the object {}/{}{}{:020}-* with the log start offset is missing", topic.name,
+        stored.partition, store_.name(), stored.prefix, storage::kStartMarkerPrefix, generation));
+    const Partition& partition = topic.partitions[static_cast<size_t>(stored.partition)];
+    return storage::StartMarker{.generation = generation, .start = Offset(partition.start_offset)};
+  }
+
+  // Returns the end of the chain, which may be that of a truncated object.
+  absl::StatusOr<int64_t> ChooseSegments(const Topic& topic, const ListedPartition& listed,
+                                         const storage::StartMarker& marker,
+                                         StoredPartition& stored) {
+    const auto read_edges =
+        [&](const storage::RemoteSegment& segment) -> absl::StatusOr<std::optional<SegmentEdges>> {
+      if (listed.wrong_sizes.contains(segment)) return std::optional<SegmentEdges>();
+      return ReadSegmentEdges(store_, stored.prefix, segment);
+    };
+    ASSIGN_OR_RETURN(const SegmentChain chain, ChainSegments(listed.segments, marker, read_edges));
+    for (const OffsetRange& offsets : chain.missing) AddMissing(topic, stored, offsets);
+    for (const storage::RemoteSegment& segment : chain.segments) {
+      const auto wrong = listed.wrong_sizes.find(segment);
+      if (wrong == listed.wrong_sizes.end()) {
+        stored.segments.push_back(segment);
+        continue;
+      }
+      const OffsetRange offsets{std::max(segment.base, marker.start).value(), segment.end.value()};
+      AddLacked(Cause::kMissing, topic, stored, offsets);
+      cluster_.faults.push_back(
+          fmt::format("{}-{}: the object {}/{}{} with offsets {} to {} has {} bytes instead of {}",
+                      topic.name, stored.partition, store_.name(), stored.prefix, NameOf(segment),
+                      offsets.from, offsets.to - 1, wrong->second, segment.object_bytes()));
+    }
+    return (chain.segments.empty() ? marker.start : chain.segments.back().end).value();
+  }
+
+  // A key begins with its segment's end offset.
+  void AddMissing(const Topic& topic, const StoredPartition& stored, OffsetRange offsets) {
+    if (offsets.from >= offsets.to) return;
+    AddLacked(Cause::kMissing, topic, stored, offsets);
+    cluster_.faults.push_back(
+        fmt::format("{}-{}: the objects with offsets {} to {} are missing; the last was "
+                    "{}/{}{:020}-*.log",
+                    topic.name, stored.partition, offsets.from, offsets.to - 1, store_.name(),
+                    stored.prefix, offsets.to));
+  }
+
+  void AddLacked(Cause cause, const Topic& topic, const StoredPartition& stored,
+                 OffsetRange offsets) {
+    if (offsets.from >= offsets.to) return;
+    cluster_.lacked.push_back({cause, topic.name, stored.partition, offsets});
+  }
+
+  storage::ObjectStore& store_;
+  const std::string prefix_;
+  StoredCluster& cluster_;
+  std::vector<StoredPartition> planned_;
+};
+
+}  // namespace
+
+absl::StatusOr<StoredCluster> OpenStoredCluster(const Location& location, const std::string& prefix,
+                                                const RestoreOptions& options, bool with_records) {
+  storage::ObjectStore& store = *location.store;
+  StoredCluster cluster;
+  cluster.source.name = location.name;
+  if (!prefix.empty()) cluster.source.name += "/" + prefix.substr(0, prefix.size() - 1);
+  // The listing follows, so it has every object that the snapshot counts as uploaded.
+  RETURN_IF_ERROR(ReadNewestSnapshot(store, prefix, cluster));
+  std::map<Uuid, ListedTopic> listed;
+  if (with_records) {
+    ASSIGN_OR_RETURN(listed, ListStoredTopics(store, prefix));
+  }
+  AddUnknownTopics(listed, options, cluster);
+  StoredTopicPlanner planner(store, prefix, cluster);
+  std::vector<Topic>& topics = cluster.source.manifest.topics;
+  for (size_t t = 0; t < topics.size(); ++t) {
+    topics[t].saved_ms = std::max<int64_t>(cluster.snapshot_ms, 1);
+    const bool is_stale = std::exchange(topics[t].is_stale, false);
+    if (!with_records || !options.matches(topics[t].name)) continue;
+    cluster.has_stale_ends |= is_stale;
+    RETURN_IF_ERROR(planner.Plan(t, std::move(listed[topics[t].id])));
+  }
+  cluster.source.read = [objects = location.store, partitions = planner.TakePlanned()](
+                            const Manifest& /*manifest*/, ChunkFilter is_wanted, ChunkSink sink) {
+    return ReadStoredChunks(*objects, partitions, is_wanted, sink);
+  };
+  return cluster;
+}
+
+}  // namespace garam::backup
