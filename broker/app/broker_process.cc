@@ -140,7 +140,13 @@ absl::Status BrokerProcess::Start() {
     zookeeper_ = std::make_unique<ZooKeeperDiscovery>(*config_.zookeeper, *loops_[0]);
     env.discovery_service = zookeeper_.get();
   }
+  storage::ObjectStore* const store = env.object_store;
   core_ = std::make_unique<BrokerCore>(config_, std::move(env));
+  if (store != nullptr) {
+    snapshots_ = std::make_unique<console::SnapshotWriter>(
+        *core_, std::bind_front(&BrokerProcess::Relay, this), *store);
+    metrics_.AddSource([this](MetricSink& sink) { snapshots_->CollectMetrics(sink); });
+  }
   for (const auto& loop : loops_) loop->Start();
   MakeAuthenticator();
   MakePlanes();
@@ -268,18 +274,24 @@ absl::Status BrokerProcess::MountConsole() {
     AddConsoleHint(*http_, config_);
     return absl::OkStatus();
   }
-  auto relay = [this](NodeId node, RelayedRequest request, Duration timeout, RelayDone done) {
-    if (node == config_.node_id) return HandleRelayed(std::move(request), std::move(done));
-    control_->Relay(node, std::move(request), timeout, std::move(done));
-  };
+  console::RelayTo relay = std::bind_front(&BrokerProcess::Relay, this);
   ASSIGN_OR_RETURN(console_, console::Console::Open(*core_, std::move(relay), GARAM_VERSION));
   http_->Mount(*console_);
   return absl::OkStatus();
 }
 
+void BrokerProcess::Relay(NodeId node, RelayedRequest request, Duration timeout, RelayDone done) {
+  if (node == config_.node_id) return HandleRelayed(std::move(request), std::move(done));
+  control_->Relay(node, std::move(request), timeout, std::move(done));
+}
+
 void BrokerProcess::HandleRelayed(RelayedRequest request, RelayDone done) {
   Gateway* const gateway = serving_;
   if (gateway == nullptr) return std::move(done)(absl::UnavailableError("the broker is starting"));
+  if (absl::Status status = console::SnapshotWriter::SetOwnUser(config_, request.caller);
+      !status.ok()) {
+    return std::move(done)(std::move(status));
+  }
   gateway->Relay(std::move(request), std::move(done));
 }
 
@@ -356,6 +368,7 @@ absl::Status BrokerProcess::Serve() {
     metrics_.AddSource([this](MetricSink& sink) { gateway_->CollectMetrics(sink); });
   }
   if (http_ != nullptr) core_->WatchCatchUp();
+  if (snapshots_ != nullptr) snapshots_->Start();
   state_ = BrokerRunState::kRunning;
   LogReady();
   return absl::OkStatus();
@@ -405,6 +418,7 @@ void BrokerProcess::CloseDoors() {
 }
 
 void BrokerProcess::EndThreads() {
+  if (snapshots_ != nullptr) snapshots_->Stop();
   if (tunnel_loop_ != nullptr) tunnel_loop_->Stop();
   for (auto loop = loops_.rbegin(); loop != loops_.rend(); ++loop) (*loop)->Stop();
   if (tiered_store_ != nullptr) tiered_store_->Stop();
@@ -415,6 +429,7 @@ void BrokerProcess::EndThreads() {
 
 BrokerProcess::Stopped BrokerProcess::Stop() {
   state_ = BrokerRunState::kTransferringLeaderships;
+  if (snapshots_ != nullptr) snapshots_->Cancel();
   const MonoTime handed_over = clock_.Mono() + config_.shutdown_max;
   const MonoTime closed = handed_over + kCloseMax;
   EndsBy(handed_over + kHandOverGrace, "transferring leaderships",

@@ -20,6 +20,7 @@
 #include "broker/cluster/directory/data_folder.h"
 #include "broker/config/broker_config.h"
 #include "broker/console/console.h"
+#include "broker/console/snapshot_writer.h"
 #include "broker/gateway/gateway.h"
 #include "broker/http/http_server.h"
 #include "broker/peers/auth/control_tunnels.h"
@@ -71,6 +72,7 @@ class BrokerProcess {
   void ListenOnExporterPort();
   void AddMetricSources();
   absl::Status MountConsole();
+  void Relay(NodeId node, RelayedRequest request, Duration timeout, RelayDone done);
   void HandleRelayed(RelayedRequest request, RelayDone done);
   size_t LogDescriptorsMax() const;
   void CloseDoors();
@@ -107,7 +109,8 @@ class BrokerProcess {
   std::atomic<BrokerRunState> state_ = BrokerRunState::kStarting;
   Metrics metrics_;
   Metrics cluster_metrics_;
-  std::unique_ptr<console::Console> console_;  // Null if the console is off.
+  std::unique_ptr<console::Console> console_;           // Null if the console is off.
+  std::unique_ptr<console::SnapshotWriter> snapshots_;  // Null without an object store.
   std::unique_ptr<HttpServer> http_;
   std::unique_ptr<HttpServer> exporter_;  // Null unless the JMX exporter's port is open.
 };

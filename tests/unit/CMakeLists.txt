@@ -69,7 +69,7 @@ garam_test(control_test THREADS SOURCES broker/peers/grpc/ DEPS garam_control ga
 garam_test(client_test TOOLS
   SOURCES client/
   EXCEPT client/formats/ client/schemas/
-  DEPS garam_backup garam_dead_letters garam_producer garam_rdkafka garam_special_clients)
+  DEPS garam_backup garam_dead_letters garam_producer garam_rdkafka garam_special_clients garam_storage_fakes)
 garam_test(schemas_test THREADS SOURCES client/schemas/ DEPS garam_schemas)
 garam_test(console_test TOOLS SOURCES broker/console/ console/ DEPS garam_console)
 garam_test(cli_test TOOLS SOURCES cli/ EXCEPT cli/experiment/ DEPS garam_own_commands)

@@ -25,7 +25,7 @@ LAYERS = {
     "client/formats": "",
     "client/schemas": "client client/browse client/formats proto/kafka security",
     "client/dead_letters": "client client/admin client/browse client/formats client/schemas proto/kafka",
-    "client/backup": "client client/browse proto/kafka security",
+    "client/backup": "client client/browse proto/kafka security storage/format storage/remote",
     "client/producer": "client client/admin proto/kafka",
     "client/rdkafka": "client proto/kafka security",
     "client/async": "client proto/kafka security",
@@ -64,8 +64,8 @@ LAYERS = {
                       "broker/records broker/security broker/share coordinator/groups coordinator/metadata "
                       "coordinator/transactions proto/kafka security",
     "broker/http": "broker broker/asio broker/config broker/security coordinator/metadata security",
-    "broker/console": "broker broker/config broker/http broker/peers client client/formats client/schemas console "
-                      "security",
+    "broker/console": "broker broker/config broker/http broker/peers client client/backup client/formats "
+                      "client/schemas console security storage/remote",
     "broker/app": "broker broker/asio broker/cluster broker/config broker/console broker/gateway broker/http "
                   "broker/peers/auth broker/peers/grpc broker/peers/streams broker/peers/wire broker/peers/zookeeper "
                   "broker/replica broker/security security storage storage/stores",
@@ -76,7 +76,7 @@ LAYERS = {
                  "client/verifiable coordinator/groups/regex proto/kafka security storage/format",
     "cli/garam": "cli/experiment cli/kafka cli/shared client client/admin client/async client/backup "
                  "client/browse client/dead_letters client/formats client/producer client/rdkafka client/schemas "
-                 "proto/kafka security",
+                 "proto/kafka security storage/stores",
     "bench": "broker/partition/producers cli/experiment client client/async client/browse client/formats "
              "client/schemas proto/kafka security storage storage/compaction",
 }

@@ -62,6 +62,10 @@ constexpr std::array kTieringOptions = {
                  "The age at which a tiered partition's active segment is rolled, so that it is "
                  "uploaded",
                  1},
+    ConfigOption{"garam.remote.snapshot.interval.ms", kLong, "60000",
+                 "How often a cluster with tiered topics saves its topics, ACLs and group offsets "
+                 "in the object store, for garam restore",
+                 100},
     ConfigOption{"garam.remote.late.write.ms", kLong, "900000",
                  "How long after its failure an upload may still take effect; a deletion is "
                  "repeated after this time",
