@@ -192,6 +192,18 @@ groups:
           summary: "Deleted topics have had objects in the store for six hours: the brokers' logs give the cause after `a deleted topic`."
           docs: docs/monitoring.md#deletedtopicskeepobjects
 
+      # A broker that cannot list the snapshots counts from its own start, so a restart must not end the alert.
+      # After the `or`: a firing alert continues while no broker has run for long enough.
+      - alert: SnapshotIsOld
+        expr: >-
+          min(garam_remote_snapshot_age_seconds and on (instance) time() - process_start_time_seconds > 660) > 600
+          or (max(ALERTS{alertname="SnapshotIsOld", alertstate="firing"})
+          unless on () (up{job="kafka"} == 1 and on (instance) time() - process_start_time_seconds > 660))
+        for: 30s
+        annotations:
+          summary: "No snapshot of the cluster was stored for ten minutes, so a restore would have old topics, ACLs and group offsets: the brokers' logs give the cause."
+          docs: docs/monitoring.md#snapshotisold
+
   - name: security
     rules:
       - alert: LoginsFail

@@ -44,3 +44,20 @@ tests:
       - {expr: *kept, eval_time: 365m, exp_samples: [{labels: '{}', value: 1}]}
       - {expr: *kept, eval_time: 390m, exp_samples: [{labels: '{}', value: 1}]}
       - {expr: *kept, eval_time: 422m}
+
+  - name: no snapshot is stored for half an hour, during which both brokers restart
+    interval: 1m
+    input_series:
+      - {series: 'garam_remote_snapshot_age_seconds{instance="1"}', values: "30x9 60+60x14 0+60x14 30x5"}
+      - {series: 'garam_remote_snapshot_age_seconds{instance="2"}', values: "30x9 60+60x17 0+60x11 30x5"}
+      - {series: 'process_start_time_seconds{instance="1"}', values: "0x24 1500x20"}
+      - {series: 'process_start_time_seconds{instance="2"}', values: "0x27 1680x17"}
+      - {series: 'up{job="kafka", instance="1"}', values: "1x45"}
+      - {series: 'up{job="kafka", instance="2"}', values: "1x45"}
+    promql_expr_test:
+      - {expr: &old 'count(ALERTS{alertname="SnapshotIsOld", alertstate="firing"})', eval_time: 19m}
+      - {expr: *old, eval_time: 22m, exp_samples: &one [{labels: '{}', value: 1}]}
+      - {expr: *old, eval_time: 26m, exp_samples: *one}
+      - {expr: *old, eval_time: 33m, exp_samples: *one}
+      - {expr: *old, eval_time: 37m, exp_samples: *one}
+      - {expr: *old, eval_time: 41m}
