@@ -1,6 +1,6 @@
 # Whole clusters in virtual time; ./dev sim runs them.
 garam_library(garam_sim
-  SOURCES options.cc profiles.cc simulation.cc checks/ faults/ groups/ records/ shares/ transactions/ world/
+  SOURCES options.cc profiles.cc simulation.cc checks/ faults/ groups/ records/ shares/ tiers/ transactions/ world/
   DEPS garam_broker garam_storage_fakes)
 # The simulator spends a tenth of its time in malloc. Sanitizers have their own allocators.
 if(NOT (GARAM_ASAN OR GARAM_TSAN OR GARAM_FUZZ))
@@ -10,7 +10,8 @@ garam_program(sim SOURCES main.cc shrink.cc DEPS garam_sim ${allocator})
 
 # The simulator with libraries whose deliberate bugs can be enabled, to check that it detects each.
 garam_mutated(garam_raft DEPS garam_common)
-garam_mutated(garam_storage DEPS garam_common garam_storage_format absl::flat_hash_map absl::str_format)
+garam_mutated(garam_remote DEPS garam_common garam_storage_format)
+garam_mutated(garam_storage DEPS garam_common garam_remote_mutated garam_storage_format absl::flat_hash_map absl::str_format)
 target_link_libraries(garam_storage_mutated PRIVATE RocksDB::rocksdb-shared)
 garam_mutated(garam_compaction DEPS garam_storage_mutated garam_common absl::str_format)
 garam_mutated(garam_transactions DEPS garam_common garam_kafka absl::any_invocable)

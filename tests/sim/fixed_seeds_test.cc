@@ -153,6 +153,23 @@ TEST(FixedSeedsTest, ShareGroupsGetEveryRecordOfATruncatedLog) {
   EXPECT_GT(recoveries, 0U);
 }
 
+// The sums show that segments are uploaded, and read from the store.
+TEST(FixedSeedsTest, TieredTopicsKeepTheirRecordsWhileTheStoreFails) {
+  SetLogLevel(LogLevel::kOff);
+  for (const std::string_view profile : {"tiered", "tiered-changes", "tiered-unclean"}) {
+    size_t uploads = 0;
+    size_t remote_reads = 0;
+    for (uint64_t seed = 1; seed <= 15; ++seed) {
+      const Outcome outcome = sim::Run(*Options::Draw(seed, profile), false);
+      EXPECT_EQ(outcome.failure, "") << "./dev sim --profile " << profile << " --seed " << seed;
+      uploads += outcome.uploads;
+      remote_reads += outcome.remote_reads;
+    }
+    EXPECT_GT(uploads, 100U) << profile;
+    EXPECT_GT(remote_reads, 500U) << profile;
+  }
+}
+
 TEST(FixedSeedsTest, EveryPartitionCommitsBesideADegradedBroker) {
   SetLogLevel(LogLevel::kOff);
   for (uint64_t seed = 1; seed <= 30; ++seed) {

@@ -86,6 +86,10 @@ int RunOne(const Arguments& arguments) {
   if (options.has(Fault::kShares)) {
     std::printf("%zu records accepted, %zu dead letters\n", outcome.accepted, outcome.dead_letters);
   }
+  if (options.has(Fault::kTiered)) {
+    std::printf("%zu segments uploaded, %zu remote batches fetched\n", outcome.uploads,
+                outcome.remote_reads);
+  }
   if (outcome.failure.empty()) return 0;
   Report(options, outcome);
   return 1;

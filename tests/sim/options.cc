@@ -9,11 +9,12 @@ namespace garam::sim {
 namespace {
 
 constexpr std::array<std::string_view, kFaults> kNames = {
-    "kill",      "power-loss", "cut",     "reset",        "pause",     "slow-disk", "disk-error",
-    "disk-full", "clock",      "topics",  "moves",        "wipe",      "stop",      "trims",
-    "stick",     "rot",        "depose",  "reorder",      "duplicate", "join",      "retry",
-    "groups",    "retention",  "compact", "transactions", "stale",     "shares",    "outage",
-    "recovery",  "unclean",    "degraded"};
+    "kill",         "power-loss", "cut",    "reset",        "pause",       "slow-disk",
+    "disk-error",   "disk-full",  "clock",  "topics",       "moves",       "wipe",
+    "stop",         "trims",      "stick",  "rot",          "depose",      "reorder",
+    "duplicate",    "join",       "retry",  "groups",       "retention",   "compact",
+    "transactions", "stale",      "shares", "outage",       "recovery",    "unclean",
+    "degraded",     "tiered",     "store",  "lost-objects", "tier-changes"};
 
 template <size_t kCount>
 int64_t Pick(Random& random, const std::array<int64_t, kCount>& choices) {
@@ -85,7 +86,47 @@ std::string DescribeShares(const Options& options) {
                       letters, ")");
 }
 
+std::string DescribeTiering(const Options& options) {
+  const TieringSettings& tiering = options.tiering;
+  return absl::StrCat(" (", options.local_retention_ms, " ms and ", options.local_retention_bytes,
+                      " bytes kept locally, blocks of ", tiering.block_bytes,
+                      " bytes in a cache of ", tiering.cache_bytes, ", pages of ",
+                      tiering.page_keys, " keys, writes up to ", tiering.late_write_max / Millis(1),
+                      " ms late)");
+}
+
 }  // namespace
+
+void DrawTiering(Options& options) {
+  SeededRandom random(options.seed * 0x9e3779b97f4a7c15ULL + 3);
+  options.faults[static_cast<size_t>(Fault::kTiered)] = true;
+  options.faults[static_cast<size_t>(Fault::kStore)] = random.Below(8) != 0;
+  options.faults[static_cast<size_t>(Fault::kLostObjects)] = random.Below(3) == 0;
+  options.faults[static_cast<size_t>(Fault::kTrims)] = random.Below(2) == 0;
+  options.faults[static_cast<size_t>(Fault::kRetention)] = random.Below(2) == 0;
+  options.retention_ms = Pick<3>(random, {-1, -1, 4000});
+  options.retention_bytes = Pick<4>(random, {-1, 4000, 10'000, 20'000});
+  options.local_retention_ms = Pick<4>(random, {-2, -2, 100, 1500});
+  options.local_retention_bytes = Pick<3>(random, {0, 1500, 4000});
+  if (options.local_retention_ms >= 0 && random.Below(2) == 0) options.local_retention_bytes = -2;
+  options.topics = 1;
+  options.partitions = static_cast<int>(Pick<3>(random, {1, 1, 2}));
+  options.produce_every = Millis(Pick<2>(random, {20, 50})) * options.partitions;
+  options.segment_bytes = static_cast<int>(Pick<3>(random, {1024, 1024, 4096}));
+  options.value_bytes_max = std::min(options.value_bytes_max, 200);
+  options.store_latency = Micros(Pick<3>(random, {200, 2000, 15'000}));
+  options.store_failure_chance = static_cast<double>(Pick<3>(random, {0, 2, 10})) / 100;
+  options.tiering = {.enabled = true,
+                     .fetch_wait = Millis(200),
+                     .search_timeout = Millis(2000),
+                     .retry_backoff = Millis(50),
+                     .retry_backoff_max = Millis(400),
+                     .roll_after = Millis(Pick<2>(random, {1000, 3'600'000})),
+                     .late_write_max = std::chrono::seconds(12),
+                     .block_bytes = static_cast<size_t>(Pick<3>(random, {1, 400, 1 << 20})),
+                     .page_keys = static_cast<size_t>(Pick<3>(random, {1, 3, 1000})),
+                     .cache_bytes = static_cast<size_t>(Pick<3>(random, {6000, 20'000, 1 << 20}))};
+}
 
 std::string_view NameOf(Fault fault) { return kNames[static_cast<size_t>(fault)]; }
 
@@ -181,6 +222,7 @@ std::string Options::ToString() const {
     absl::StrAppend(&text, " (producers kept for ", ms(producer_expiration), " ms)");
   }
   if (has(Fault::kShares)) text += DescribeShares(*this);
+  if (has(Fault::kTiered)) text += DescribeTiering(*this);
   if (unclean_election) absl::StrAppend(&text, " (unclean elections enabled)");
   for (size_t i = 0; i < kFaults; ++i) {
     if (faults[i]) absl::StrAppend(&text, " ", std::string(kNames[i]));

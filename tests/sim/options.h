@@ -11,6 +11,7 @@
 
 #include "absl/status/statusor.h"
 #include "broker/config/share_settings.h"
+#include "broker/config/tiering_settings.h"
 #include "common/clock.h"
 #include "storage/log/append_journal.h"
 
@@ -51,8 +52,13 @@ enum class Fault {
   kRecovery,  // Nodes are lost for good, and an operator recovers the cluster.
   kUnclean,   // One partition loses its majority, and gets a leader by an unclean election.
   kDegraded,  // The episodes of DegradedBroker.
+  // Tiered storage. The others have no effect without the first.
+  kTiered,       // The brokers have an object store, and the topics use it.
+  kStore,        // The store fails, is slow, loses responses and applies writes late.
+  kLostObjects,  // The store loses objects whose segments are still local.
+  kTierChanges,  // Tiering is turned on and off, and a tiered topic is deleted.
 };
-inline constexpr size_t kFaults = 31;
+inline constexpr size_t kFaults = 35;
 inline constexpr size_t kEvents =
     static_cast<size_t>(Fault::kReorder);  // The others are no events.
 
@@ -115,6 +121,12 @@ struct Options {
   ShareSettings shares;
   LetterTopic letter_topic = LetterTopic::kAtStart;
   Duration share_step_every = Millis(50);  // The time between two requests of a consumer.
+  // In effect under kTiered.
+  TieringSettings tiering;
+  int64_t local_retention_ms = -2;  // -2: the total retention, as in the next one.
+  int64_t local_retention_bytes = -2;
+  Duration store_latency = Millis(1);  // Before a job's requests, and again after them.
+  double store_failure_chance = 0;     // Of each request, under kStore.
 
   std::array<bool, kFaults> faults{};
 
@@ -146,5 +158,7 @@ std::vector<std::string_view> Profiles();
 // The profile "memory", which every eighth seed has too. Entries are evicted before they are
 // committed, and batches wait for room.
 void ShortOfMemory(Options& options);
+// Makes the topics tiered, with small segments, blocks, pages and caches. Only profiles call it.
+void DrawTiering(Options& options);
 
 }  // namespace garam::sim

@@ -422,6 +422,39 @@ void DegradedAmongAll(Options& options) {
   options.fault_every = std::max<Duration>(options.fault_every, Millis(1000));
 }
 
+// Tiered topics among the seed's other faults. Retention does not allow for wall clock jumps.
+void Tiered(Options& options) {
+  for (const Fault fault : {Fault::kClock, Fault::kTopics, Fault::kJoin, Fault::kGroups,
+                            Fault::kStale, Fault::kCompact}) {
+    options.faults[static_cast<size_t>(fault)] = false;
+  }
+  options.faults[static_cast<size_t>(Fault::kKill)] = true;
+  options.fault_every = std::min<Duration>(options.fault_every, Millis(800));
+  options.fault_speedup = 2;
+  options.length = std::chrono::seconds(10);
+  DrawTiering(options);
+}
+
+// The topic begins without tiering. In some seeds, a disabling ends before the faults do.
+void TieredWithChanges(Options& options) {
+  const bool compacts = options.seed % 2 == 0;
+  Tiered(options);
+  options.faults[static_cast<size_t>(Fault::kTierChanges)] = true;
+  options.faults[static_cast<size_t>(Fault::kCompact)] = compacts;
+  for (const Fault fault : {Fault::kPause, Fault::kDiskError, Fault::kDiskFull}) {
+    options.faults[static_cast<size_t>(fault)] = false;
+  }
+  options.fault_every = Millis(800);
+  if (options.seed % 3 == 0) options.tiering.late_write_max = std::chrono::seconds(4);
+}
+
+void TieredWithLostRecords(Options& options) {
+  options.seed % 3 == 0 ? Recoveries(options) : UncleanElections(options);
+  options.faults[static_cast<size_t>(Fault::kCompact)] = false;
+  options.length = std::chrono::seconds(12);
+  DrawTiering(options);
+}
+
 struct Profile {
   std::string_view name;
   void (*bend)(Options&);
@@ -469,6 +502,9 @@ constexpr std::array kProfiles = {
     Profile{"shares-truncated", TruncatedShares},
     Profile{"degraded", OneDegraded},
     Profile{"degraded-mixed", DegradedAmongAll},
+    Profile{"tiered", Tiered},
+    Profile{"tiered-changes", TieredWithChanges},
+    Profile{"tiered-unclean", TieredWithLostRecords},
 };
 
 }  // namespace

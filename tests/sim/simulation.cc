@@ -22,6 +22,8 @@
 #include "tests/sim/records/read_only_clients.h"
 #include "tests/sim/records/workload.h"
 #include "tests/sim/shares/share_workload.h"
+#include "tests/sim/tiers/tier_check.h"
+#include "tests/sim/tiers/tier_workload.h"
 #include "tests/sim/transactions/transaction_workload.h"
 #include "tests/sim/world/network.h"
 #include "tests/sim/world/node.h"
@@ -32,6 +34,8 @@ namespace {
 
 constexpr Duration kSettleMax = std::chrono::seconds(15);
 constexpr Duration kMajorityLossMax = std::chrono::seconds(30);
+// Abandoned downloads hold a small cache for seconds each, and a sweep is repeated after a while.
+constexpr Duration kTieringMax = std::chrono::seconds(90);
 constexpr Duration kLook = Millis(20);
 constexpr Duration kJoinLeast = Millis(1000);
 constexpr Duration kJoinMost = Millis(12000);
@@ -74,6 +78,10 @@ class Simulation {
     if (options_.has(Fault::kTransactions)) transactions_.Start();
     if (options_.has(Fault::kStale) && options_.has(Fault::kTransactions)) stale_metadata_.Start();
     if (options_.has(Fault::kShares)) shares_.Start();
+    if (options_.has(Fault::kTiered)) {
+      bucket_.Start();
+      tier_workload_.Start();
+    }
     // A process that is stopped knows nothing of the time that passes.
     if (!options_.has_pauses()) KeepWatching();
     const MonoTime end = world_.now() + options_.length;
@@ -92,7 +100,9 @@ class Simulation {
             read_only_clients_.reads(),
             oracle_.recoveries(),
             shares_.accepted(),
-            shares_.letters()};
+            shares_.letters(),
+            tier_check_.uploads(),
+            tier_workload_.remote_reads()};
   }
 
  private:
@@ -119,7 +129,8 @@ class Simulation {
                      [this](NodeId node) { oracle_.OnWiped(node); },
                      [this](NodeId node) { return oracle_.HasUnopenedWrites(node); },
                      [this](NodeId from, const GroupMessage& message) { OnSend(from, message); },
-                     meeting_place_};
+                     meeting_place_,
+                     bucket_};
     nodes_.push_back(std::make_unique<SimNode>(std::move(env), id));
     network_.Add(id, *nodes_.back());
   }
@@ -136,11 +147,13 @@ class Simulation {
     world_.Note(static_cast<uint64_t>(node.id().value()));
     if (node.down()) return;
     if (!node.ready()) WatchClusterId(node);
+    if (options_.has(Fault::kTiered)) tier_check_.FollowMetadata(node);
     open_groups_.clear();
     node.ForEachReplica(shard, [&](const Replica& replica) {
       open_groups_.push_back(replica.group());
       // What it still writes while it closes its logs counts, too.
       if (!world_.failed()) oracle_.Check(node.id(), replica);
+      if (!world_.failed()) tier_check_.Check(replica);
       isr_check_.Check(node.id(), replica, node.core().config().replica_lag_time_max);
       if (!world_.failed() && node.running() && replica.leads()) {
         leader_check_.CheckSuccessor(node, replica.core());
@@ -293,6 +306,7 @@ class Simulation {
   // Runs until `condition` holds, looking now and then; a violation named `what` when it does not.
   template <class Condition>
   void Await(const char* what, Condition condition, Duration more = Duration(0)) {
+    if (options_.has(Fault::kTiered)) more += kTieringMax;
     const MonoTime end = world_.now() + kSettleMax + more;
     while (!condition() && !world_.failed()) {
       const MonoTime look = world_.now() + kLook;
@@ -315,6 +329,8 @@ class Simulation {
     shares_.Stop();
     stale_metadata_.Stop();
     degraded_broker_.Stop();
+    tier_workload_.Stop();
+    bucket_.Heal();
     meeting_place_.Heal();
     nemesis_.StopAndHeal();
     EndMajorityLoss();
@@ -356,8 +372,19 @@ class Simulation {
       missing_ = client_groups_.WrongAnywhere();
       return missing_.empty();
     });
-    if (options_.has(Fault::kCompact)) ReadReplicas(2 * entries * options_.disk_latency);
+    if (options_.has(Fault::kTiered)) {
+      AwaitTiering();
+    } else if (options_.has(Fault::kCompact)) {
+      ReadReplicas(2 * entries * options_.disk_latency);
+    }
     if (!world_.failed()) read_only_clients_.CheckNothingStored();
+  }
+
+  void AwaitTiering() {
+    Await("tiered storage to finish its work", [this] {
+      missing_ = bucket_.has_late_writes() ? "a late write has not arrived" : tier_check_.Waiting();
+      return missing_.empty();
+    });
   }
 
   // The consumers have been gone since the faults ended.
@@ -538,12 +565,15 @@ class Simulation {
   World world_;
   Network network_;
   FakeZooKeeper meeting_place_{world_};
+  SimBucket bucket_{world_, options_};
   Oracle oracle_;
   std::vector<std::unique_ptr<SimNode>> nodes_;
   Workload workload_;
   GroupWorkload client_groups_;
   TransactionWorkload transactions_;
   ShareWorkload shares_{world_, oracle_, workload_, nodes_, options_};
+  TierWorkload tier_workload_{{world_, options_, oracle_, workload_, nodes_}};
+  TierCheck tier_check_{{world_, options_, oracle_, workload_, nodes_}, bucket_};
   StaleMetadata stale_metadata_{world_, network_, workload_, nodes_};
   Nemesis nemesis_;
   ReadOnlyClients read_only_clients_{world_, oracle_, workload_, nodes_};

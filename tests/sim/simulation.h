@@ -25,6 +25,8 @@ struct Outcome {
   size_t recoveries = 0;       // The number of recovered Raft groups.
   size_t accepted = 0;         // Records whose accept was acknowledged to a share consumer.
   size_t dead_letters = 0;
+  size_t uploads = 0;       // Segments.
+  size_t remote_reads = 0;  // Batches.
 };
 
 Outcome Run(const Options& options, bool trace);

@@ -43,7 +43,10 @@ Oracle::Entry Oracle::Describe(const LogEntry& entry) const {
   described.bytes = static_cast<int64_t>(storage::kPrivateFrameBytes + entry.bytes.size());
   if (entry.kind == EntryKind::kRoll) described.bytes += kAroundSegment;
   if (entry.kind == EntryKind::kSetLogStart) {
-    described.start = DecodeLogStart(entry.bytes.view()).value_or(Offset(0));
+    described.tier = storage::DecodeTierState(entry.bytes.view());
+    described.start = described.tier != nullptr
+                          ? described.tier->start
+                          : DecodeLogStart(entry.bytes.view()).value_or(Offset(0));
   } else if (entry.kind == EntryKind::kExpireProducers) {
     described.before = DecodeExpireProducers(entry.bytes.view()).value_or(LogIndex(0));
   }
@@ -301,6 +304,7 @@ void Oracle::Extend(NodeId node, RaftGroupId group, Truth& truth, const Entry& e
     }
   }
   if (entry.kind == EntryKind::kSetLogStart) Raise(truth.asked, entry.start);
+  if (entry.tier != nullptr) truth.tier = entry.tier;
   if (entry.kind == EntryKind::kExpireProducers) {
     for (auto& [id, sender] : truth.senders) sender.known &= sender.last >= entry.before;
   }

@@ -31,6 +31,7 @@
 #include "common/ids.h"
 #include "raft/core.h"
 #include "storage/format/frame.h"
+#include "storage/format/tier_state.h"
 #include "storage/kv/kv_store.h"
 #include "tests/sim/transactions/transaction_model.h"
 #include "tests/sim/world/world.h"
@@ -127,6 +128,27 @@ class Oracle {
   // A leader's log begins there.
   void CheckStart(RaftGroupId group, Offset start);
 
+  // Tiered storage (oracle_tiers.cc).
+  // The newest metadata has this setting for the group's topic.
+  void OnTierConfig(RaftGroupId group, bool is_tiered);
+  // An object with these batches is stored. There is at least one.
+  void OnUploaded(RaftGroupId group, const std::vector<Bytes>& batches);
+  // The responses to a fetch from `from`, which was below the replica's high watermark.
+  void OnFetched(const Source& source, Offset from, const ReadResult& read);
+  void OnOutOfRange(RaftGroupId group, Offset from);
+  struct Search {
+    std::optional<int64_t> timestamp_ms{};  // Unset: the largest one.
+    Offset start;                           // The leader's offsets when the search began.
+    Offset end;
+  };
+  void OnFound(const Source& source, const Search& search, const FoundOffset& found);
+  // The last committed state of the latest history, or null.
+  const storage::TierStatePtr& tier(RaftGroupId group) { return Latest(group).tier; }
+  // The highest log start offset that one of the other histories has committed.
+  Offset AbandonedStart(RaftGroupId group);
+  // The leader epoch of a committed record of the latest history, or -1.
+  Term EpochAt(RaftGroupId group, Offset offset);
+
   // The committed log of a group's latest history, as far as any node has said so.
   LogIndex frontier(RaftGroupId group) const;
   Offset end_offset(RaftGroupId group) const;
@@ -160,6 +182,7 @@ class Oracle {
     int64_t max_timestamp_ms = -1;
     int64_t bytes = 0;  // On the disk, with what surrounds a segment where one ends.
     Offset start;       // That a kSetLogStart asks for.
+    storage::TierStatePtr tier;
     LogIndex before;    // Of kExpireProducers.
     Term committed_in;  // The term of the first node that said so.
   };
@@ -208,6 +231,7 @@ class Oracle {
     Offset may_start;  // The log begins here at most,
     Offset starts;     // and at least.
     Offset asked;      // The largest that is committed.
+    storage::TierStatePtr tier;
     LogIndex frontier() const { return LogIndex(static_cast<int64_t>(committed.size())); }
     bool IsCommitted(LogIndex index, Term term) const {
       return index <= frontier() && committed[static_cast<size_t>(index.value() - 1)].term == term;
@@ -227,6 +251,8 @@ class Oracle {
     // At the last OnLost: the latest history, and the end of the best surviving log.
     int history_at_loss = 0;
     std::pair<Term, LogIndex> best_at_loss;
+    MonoTime may_disable_until{};  // Tiering.
+    Offset proposed_local_start;   // The highest one.
   };
 
   static constexpr int64_t kAroundSegment = storage::kHeaderBytes + storage::kFooterBytes;
@@ -252,6 +278,12 @@ class Oracle {
   void CheckInherited(NodeId node, const raft::Core& core);
   void CheckSeparation(NodeId node, const GroupMessage& message);
   void CheckNotLost(NodeId node, RaftGroupId group, Term term);
+
+  // oracle_tiers.cc
+  void CheckProposedTier(NodeId node, RaftGroupId group, const storage::TierState& state);
+  bool HasBatches(const Truth& truth, const std::vector<Bytes>& batches) const;
+  static bool IsFirstMatch(const Truth& truth, Offset start, const Search& search,
+                           const FoundOffset& found);
 
   void CheckStartCommitted(NodeId node, const Replica& replica);
   void CheckCompaction(NodeId node, const Replica& replica, const View& view);

@@ -31,7 +31,9 @@ void Oracle::CheckCompaction(NodeId node, const Replica& replica, const View& vi
   if (core.is_leader() || view.role == raft::Role::kLeader)
     bound = std::max(bound, core.compact_before());
   const LogIndex whole_from = replica.log().whole_from();
-  if (whole_from <= std::max(bound, LogIndex(1)) || replica.group() == kMetadataGroup) return;
+  if (whole_from <= std::max(bound, replica.log().first_index()) ||
+      replica.group() == kMetadataGroup)
+    return;
   Fail(node, replica.group(),
        absl::StrCat("is compacted up to ", whole_from.value(), ", but its leaders allowed only ",
                     bound.value()));
@@ -96,7 +98,9 @@ void Oracle::CheckStart(RaftGroupId group, Offset start) {
 // been deleted by a client, or be past their retention.
 void Oracle::CheckAsked(NodeId node, RaftGroupId group, const raft::Core& core, LogIndex index) {
   Truth& truth = TruthOf(node, group);
-  const Offset start = groups_[group].seen.at(Key(index, core.terms().TermAt(index))).start;
+  const Entry& entry = groups_[group].seen.at(Key(index, core.terms().TermAt(index)));
+  if (entry.tier != nullptr) CheckProposedTier(node, group, *entry.tier);
+  const Offset start = entry.start;
   world_.Trace(absl::StrCat("node ", node.value(), ", group ", group.value(),
                             " proposes log start ", start.value()));
   if (start > truth.end_offset) {

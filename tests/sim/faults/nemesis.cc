@@ -105,6 +105,10 @@ void Nemesis::Do(Fault fault) {
     case Fault::kRecovery:
     case Fault::kUnclean:
     case Fault::kDegraded:
+    case Fault::kTiered:
+    case Fault::kStore:
+    case Fault::kLostObjects:
+    case Fault::kTierChanges:
       return;
   }
 }

@@ -155,7 +155,12 @@ void Workload::CreateTopic(const std::string& name, int partitions) {
   if (has_letters || (has_states && options_.segment_bytes < 8192)) {
     spec.configs.push_back({"segment.bytes", absl::StrCat(16 << 20)});
   }
-  if ((options_.has(Fault::kCompact) && !has_letters) || IsInternalTopic(name)) {
+  // With Fault::kTierChanges, TierWorkload enables tiering for the first topic later.
+  const bool is_tiered = options_.has(Fault::kTiered) && !has_letters && !IsInternalTopic(name) &&
+                         !(options_.has(Fault::kTierChanges) && name == "t0");
+  if (is_tiered) {
+    AddTierConfigs(spec);
+  } else if ((options_.has(Fault::kCompact) && !has_letters) || IsInternalTopic(name)) {
     spec.configs.push_back({"cleanup.policy", "compact"});
     spec.configs.push_back({"min.cleanable.dirty.ratio", "0.01"});
     spec.configs.push_back({"delete.retention.ms", absl::StrCat(kDeleteRetention / Millis(1))});
@@ -168,6 +173,12 @@ void Workload::CreateTopic(const std::string& name, int partitions) {
           world_.Trace(absl::StrCat("create ", name, ": ", status.ToString()));
         });
   });
+}
+
+void Workload::AddTierConfigs(TopicSpec& spec) const {
+  spec.configs.push_back({"remote.storage.enable", "true"});
+  spec.configs.push_back({"local.retention.ms", absl::StrCat(options_.local_retention_ms)});
+  spec.configs.push_back({"local.retention.bytes", absl::StrCat(options_.local_retention_bytes)});
 }
 
 void Workload::ChangeTopics() {
@@ -368,9 +379,10 @@ void Workload::KeepReading(size_t number) {
     const RaftGroupId group = partition->group();
     const auto end = static_cast<uint64_t>(oracle_.end_offset(group).value());
     ReadSpec spec;
-    // Mostly at the end, as consumers do.
+    // Mostly at the end, as consumers do. Downloads that nobody waits for would fill the caches.
+    const double far_chance = options_.has(Fault::kTiered) ? 0.02 : 0.2;
     spec.from = Offset(static_cast<int64_t>(
-        end < 10 || world_.Chance(0.2) ? world_.Below(end + 1) : end - world_.Below(10)));
+        end < 10 || world_.Chance(far_chance) ? world_.Below(end + 1) : end - world_.Below(10)));
     spec.accepts_range = AcceptsRange();
     // Some reads are large enough for a range.
     spec.bytes_max = world_.events() % 8 == 0 ? 100'000 : 1000;
@@ -429,16 +441,20 @@ void Workload::ReadFrom(const Target& target, Offset from, std::function<void()>
         const auto data = std::dynamic_pointer_cast<DataPartition>(partition);
         spec.accepts_range = AcceptsRange();
         // A read of a range is empty if compaction replaces a segment meanwhile.
+        // A remote read is empty until its block has arrived.
+        const bool is_tiered = options_.has(Fault::kTiered);
         const bool may_be_empty =
-            spec.accepts_range || from >= data->replica().log().written_offset();
-        partition->Read(spec, [this, target, from, done, take, again, may_be_empty,
+            is_tiered || spec.accepts_range || from >= data->replica().log().written_offset();
+        partition->Read(spec, [this, target, from, done, take, again, may_be_empty, is_tiered,
                                source = SourceOf(*partition)](absl::StatusOr<ReadResult> result) {
           LoadRange(result);
           // A broker counts as hung for some seconds after its disk has recovered.
           const bool is_hung = result.status() == LeaderDiskHangs();
-          if (ErrcOf(result.status()) == Errc::kNotLeader || is_hung || !take()) return;
+          if (ErrcOf(result.status()) == Errc::kNotLeader || is_hung) return;
+          // The error of an earlier download is reported while the next one runs.
+          if ((is_tiered && ErrcOf(result.status()) == Errc::kStorage) || !take()) return;
           // The log has begun later meanwhile.
-          const bool moved = options_.has(Fault::kRetention);
+          const bool moved = options_.has(Fault::kRetention) || is_tiered;
           if (moved && ErrcOf(result.status()) == Errc::kOffsetOutOfRange) {
             return ReadAll(target, done);
           }

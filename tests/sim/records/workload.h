@@ -55,6 +55,8 @@ class Workload {
   // How clients get to partitions.
   // Creates the topic, again and again until some broker knows it.
   void EnsureTopic(const std::string& name, int partitions);
+  // One attempt.
+  void CreateTopic(const std::string& name, int partitions);
   // By the word of some broker; null when none knows, or when it is not running.
   SimNode* BelievedLeader(const Target& target);
   // Runs `task` on the node's shard for the target, after the way there; nothing when the node is
@@ -99,7 +101,7 @@ class Workload {
                    std::function<void()> done);
   std::function<bool()> Attempt(std::function<void()> again);
   SimNode* AnyNode(bool ready = false);
-  void CreateTopic(const std::string& name, int partitions);
+  void AddTierConfigs(TopicSpec& spec) const;
   void KeepResting();
   void KeepProducing(size_t target);
   void KeepReading(size_t target);

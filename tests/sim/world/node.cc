@@ -37,6 +37,12 @@ void ConfigureShares(const Options& options, BrokerConfig& config) {
   }
 }
 
+void ConfigureTiering(const Options& options, BrokerConfig& config) {
+  config.tiering = options.tiering;
+  config.retention_check_every = Millis(200);
+  config.topic_defaults["file.delete.delay.ms"] = "300";
+}
+
 }  // namespace
 
 struct SimNode::Life {
@@ -52,6 +58,7 @@ struct SimNode::Life {
   std::unique_ptr<DataFolder> folder;
   std::unique_ptr<Planes> planes;
   std::unique_ptr<DiscoveryService> discovery_service;
+  std::unique_ptr<SimStore> store;  // Null without Fault::kTiered.
   std::unique_ptr<BrokerCore> core;
   bool ready = false;
   bool has_cluster = false;
@@ -103,6 +110,7 @@ BrokerConfig SimNode::Config() const {
   config.groups.limits.consumers.assignment_interval = Millis(100);
   config.groups.commit_timeout = Millis(2000);
   if (env_.options.has(Fault::kShares)) ConfigureShares(env_.options, config);
+  if (env_.options.has(Fault::kTiered)) ConfigureTiering(env_.options, config);
   if (env_.options.metadata_segment_bytes > 0) {
     config.metadata_segment_bytes = env_.options.metadata_segment_bytes;
   }
@@ -212,10 +220,18 @@ void SimNode::Start() {
     life_->discovery_service = env_.meeting_place.Connect(*this);
     core_env.discovery_service = life_->discovery_service.get();
   }
+  if (env_.options.has(Fault::kTiered)) ConnectStore(core_env);
   life_->core = std::make_unique<BrokerCore>(Config(), std::move(core_env));
   life_->core->Start(*life_->planes, *life_->planes);
   NoteCluster();
   env_.network.Started(id_);
+}
+
+void SimNode::ConnectStore(BrokerCore::Env& core_env) {
+  life_->store = std::make_unique<SimStore>(env_.bucket, id_, life_->executors);
+  core_env.object_store = life_->store.get();
+  core_env.remote_read_pool = &life_->store->read_pool();
+  core_env.remote_write_pool = &life_->store->write_pool();
 }
 
 void SimNode::AfterTurn(size_t shard) {
@@ -279,24 +295,24 @@ void SimNode::Close(Task stopped) {
   ended_at_ = env_.world.now();
   env_.network.Ended(id_, false);
   core().Stop([this, stopped = std::move(stopped)]() mutable {
-    env_.world.After(Micros(1),
-                     [this, life = life_number_, stopped = std::move(stopped)]() mutable {
-                       if (down() || life_number_ != life) return;
-                       env_.world.Trace(absl::StrCat("node ", id_.value(), " has stopped"));
-                       if (!life_->pool.TakeJobs().empty())
-                         env_.world.Fail("jobs are still running after the broker has stopped");
-                       // A stop flushes only the logs that are open.
-                       const bool flushed = !env_.has_unopened_writes(id_);
-                       End(false);
-                       Ended();
-                       // If nothing is left to be flushed, the machine may go off now.
-                       if (!MayGiveUp() && env_.world.Chance(0.3) && flushed) {
-                         files_.Crash(env_.world.random());
-                         kv_.Crash(0);
-                         ++boots_;
-                       }
-                       std::move(stopped)();
-                     });
+    env_.world.After(
+        Micros(1), [this, life = life_number_, stopped = std::move(stopped)]() mutable {
+          if (down() || life_number_ != life) return;
+          env_.world.Trace(absl::StrCat("node ", id_.value(), " has stopped"));
+          if (!life_->pool.TakeJobs().empty() || (life_->store && !life_->store->is_idle()))
+            env_.world.Fail("jobs are still running after the broker has stopped");
+          // A stop flushes only the logs that are open.
+          const bool flushed = !env_.has_unopened_writes(id_);
+          End(false);
+          Ended();
+          // If nothing is left to be flushed, the machine may go off now.
+          if (!MayGiveUp() && env_.world.Chance(0.3) && flushed) {
+            files_.Crash(env_.world.random());
+            kv_.Crash(0);
+            ++boots_;
+          }
+          std::move(stopped)();
+        });
   });
 }
 
@@ -368,9 +384,11 @@ void SimNode::RunJobsIntoTheEnd() {
 void SimNode::DropWork() {
   for (auto& executor : life_->executors) executor->Drop();
   life_->pool.TakeJobs().clear();
+  if (life_->store != nullptr) life_->store->DropJobs();
 }
 
 void SimNode::End(bool silent) {
+  if (life_->store != nullptr) life_->store->Crash();
   DropWork();
   life_->core.reset();
   life_.reset();

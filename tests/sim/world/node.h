@@ -21,6 +21,7 @@
 #include "tests/sim/world/fake_zookeeper.h"
 #include "tests/sim/world/network.h"
 #include "tests/sim/world/sim_executor.h"
+#include "tests/sim/world/sim_store.h"
 #include "tests/sim/world/world.h"
 
 namespace garam::sim {
@@ -43,6 +44,7 @@ class SimNode final : public Endpoint {
     std::function<bool(NodeId)> has_unopened_writes;  // See Oracle::HasUnopenedWrites.
     SentHook on_send;
     FakeZooKeeper& meeting_place;
+    SimBucket& bucket;
   };
 
   SimNode(Env env, NodeId id);
@@ -106,6 +108,7 @@ class SimNode final : public Endpoint {
  private:
   struct Life;
 
+  void ConnectStore(BrokerCore::Env& core_env);
   void OnSend(std::vector<GroupMessage>& messages);
   void AfterTurn(size_t shard);
   void NoteCluster();

@@ -29,6 +29,10 @@ MonoTime SimClock::WorldTime(MonoTime local) const {
 
 void SimExecutor::Post(Task task) {
   if (dropped_) return;
+  if (post_delay_ > Duration(0)) {
+    PostAt(clock_.Mono() + post_delay_, std::move(task));
+    return;
+  }
   posted_.push_back(std::move(task));
   Schedule(world_.now());
 }

@@ -53,6 +53,8 @@ class SimExecutor final : public Executor, public std::enable_shared_from_this<S
   void Cancel(TimerId timer) override;
 
   void SetBetweenTasks(std::function<void()> call) { between_tasks_ = std::move(call); }
+  // While it is above zero, posted tasks arrive this much later.
+  void SetPostDelay(Duration delay) { post_delay_ = delay; }
   // As a stopped process: nothing runs before `until`, and then all of it.
   void PauseUntil(MonoTime until) { busy_until_ = std::max(busy_until_, until); }
   // The process is gone, and with it whatever it still wanted to do.
@@ -70,6 +72,7 @@ class SimExecutor final : public Executor, public std::enable_shared_from_this<S
   std::vector<Task> posted_;
   std::vector<Task> spare_;  // Empty; for its memory.
   TimerQueue timers_;
+  Duration post_delay_{};
   MonoTime busy_until_{};
   MonoTime scheduled_for_ = MonoTime::max();  // max: no turn is on its way.
   std::vector<MonoTime> events_at_;           // Those of the world that will come here.
