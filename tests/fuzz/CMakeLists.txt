@@ -161,3 +161,9 @@ garam_corpus(
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/make_s3_corpus.py
   DEPENDS make_s3_corpus.py make_sasl_corpus.py)
 garam_fuzzer(s3_response_fuzzer SOURCES s3_response_fuzzer.cc DEPS garam_stores)
+
+garam_corpus(
+  FOR remote_object_fuzzer
+  COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/make_remote_corpus.py
+  DEPENDS make_remote_corpus.py make_sasl_corpus.py)
+garam_fuzzer(remote_object_fuzzer SOURCES remote_object_fuzzer.cc DEPS garam_remote)
