@@ -2,6 +2,7 @@
 import json
 import os
 import subprocess
+import time
 
 import pytest
 
@@ -49,7 +50,8 @@ def await_only_remote(cluster, topic, partition=0):
     def local_start():
         with cluster.connect_leader(topic, partition) as connection:
             topics = [{"name": topic, "partitions": [{"partition_index": partition, "timestamp": EARLIEST_LOCAL}]}]
-            return connection.call("ListOffsets", 8, replica_id=-1, topics=topics)["topics"][0]["partitions"][0]["offset"]
+            (found,) = connection.call("ListOffsets", 8, replica_id=-1, topics=topics)["topics"]
+            return found["partitions"][0]["offset"]
 
     end = copies.offsets_of(cluster, topic, partition)[1]
     eventually(lambda: local_start() == end, 60, f"{topic}-{partition} is only remote", 0.05)
@@ -65,11 +67,11 @@ def write_segments(cluster, topic, count):
 def await_snapshot(list_keys):
     """Waits until a snapshot has been taken or confirmed whose reads began after this call."""
     def newest():
-        return max((int(key.rsplit(".", 1)[0].rsplit("-", 1)[1]) for key in list_keys() if "/cluster/" in key), default=0)
+        names = [key.rsplit(".", 1)[0] for key in list_keys() if "/cluster/" in key]
+        return max((int(name.rsplit("-", 1)[1]) for name in names), default=0)
 
-    for _ in range(2):
-        before = newest()
-        eventually(lambda before=before: newest() > before, 60, "a snapshot", 0.05)
+    now_ms = time.time() * 1000
+    eventually(lambda: newest() > now_ms, 60, "a snapshot", 0.05)
 
 
 def newest_snapshot(s3):
@@ -128,9 +130,9 @@ def test_a_cluster_is_restored_after_all_brokers_are_wiped(make_cluster, s3):
     cluster.kill_all()
     for broker in cluster.brokers.values():
         broker.wipe()
+    cluster.start()
     before = s3.keys()
     (old_id,) = {key.split("/")[1] for key in before}
-    cluster.start()
     output = garam(cluster, "restore", URL, "--acls")
     for text in ("Restored 3 topics and the offsets of 2 groups", "Added 1 ACL", "the snapshot is from 20",
                  "payments-0 lacks offsets 12 to 16, which were not uploaded", "a transaction may be incomplete",
@@ -140,7 +142,8 @@ def test_a_cluster_is_restored_after_all_brokers_are_wiped(make_cluster, s3):
     for topic, records in expected.items():
         assert copies.read(cluster, topic, "read_uncommitted") == records
         assert copies.own_configs(cluster, topic) == TIERED
-    assert [copies.offsets_of(cluster, topic) for topic in ("orders", "payments", "plain")] == [(3, 30), (0, 12), (0, 0)]
+    assert [copies.offsets_of(cluster, topic) for topic in ("orders", "payments", "plain")] == [
+        (3, 30), (0, 12), (0, 0)]
     assert [copies.committed(cluster, "billing", topic) for topic in ("orders", "payments", "plain")] == [
         (25, "note"), (12, "note"), (0, "note")]
     assert share_wire.offsets(cluster, "workers")["payments", 0][0] == 12
@@ -196,6 +199,8 @@ def test_missing_and_damaged_objects_are_named_and_a_restore_continues(make_clus
     assert copies.read(destination, "copy") == records
     assert copies.own_configs(destination, "copy") == {"file.delete.delay.ms": "0"}
 
+    s3.corrupt(segments[1], 50)
+    assert f"{segments[1]} is damaged" in restore("rest", "--allow-incomplete")
     s3.drop(segments[1])
     assert "the restore is incomplete" in restore("rest", "--allow-incomplete")
     assert copies.read(destination, "rest") == [each for each in records if each[1] not in offsets_in(segments[1])]
@@ -253,8 +258,7 @@ def test_records_that_an_unclean_election_has_lost_are_not_restored(make_cluster
     upload("new-1", "new-2")
     await_snapshot(s3.keys)
     garam(cluster, "restore", URL, "--rename", "jobs=copy", "--replicas", 1, "--config", "remote.storage.enable=false")
-    assert two_replicas.stored(cluster, "copy") == two_replicas.stored(cluster, "jobs")
-    assert two_replicas.stored(cluster, "copy")[-2:] == ["new-1", "new-2"]
+    assert two_replicas.stored(cluster, "copy") == ["kept-1", "new-1", "new-2"]
 
 
 @pytest.mark.extended
@@ -265,6 +269,14 @@ def test_an_offline_partition_does_not_end_the_snapshots(make_cluster, s3):
     cluster[1].kill()
     eventually(lambda: newest_snapshot(s3)["topics"][0].get("stale"), 120, "a snapshot with an offline partition", 0.2)
     assert "the logs may lack more offsets" in garam(cluster, "restore", URL, "--rename", "orders=copy")
+
+
+def test_an_authorizer_without_super_users_gives_a_warning_and_no_partial_snapshot(make_cluster, s3):
+    cluster = make_cluster(1, {**settings_of(s3), "authorizer.class.name": secure.AUTHORIZER,
+                               "allow.everyone.if.no.acl.found": "true"}).start()
+    cluster.create_topic("orders", 1, configs=TIERED)
+    await_line(cluster[1], "every broker needs super.users")
+    assert not [key for key in s3.keys() if "/cluster/" in key]
 
 
 def test_snapshots_with_logins_dedicated_controllers_and_failures(make_cluster, s3):
