@@ -18,9 +18,8 @@ class RemoteFetches {
  public:
   RemoteFetches(const TierContext& context, RemoteBlocks& blocks, std::function<void()> wake);
 
-  // `end` is where the fetch's isolation level ends.
+  // See RemoteReads.
   ReadForecast Forecast(const ReadSpec& spec, Offset end);
-  // Adds the records that are in memory to `result`.
   absl::Status Read(const ReadSpec& spec, Offset end, ReadResult& result);
 
  private:
@@ -34,6 +33,7 @@ class RemoteFetches {
 
   RemoteBlocks::BlockPtr FindOrLoad(Offset offset);
   void OnLoaded(Offset offset, const absl::Status& status);
+  void Recount();
   void Trim();
 
   const TierContext& context_;
@@ -41,6 +41,7 @@ class RemoteFetches {
   const std::function<void()> wake_;
   std::map<Offset, Miss> misses_;
   GaugePart failing_;
+  Alarm recount_;
   Alarm trim_;
 };
 

@@ -2,8 +2,7 @@
 //
 // Threads:   the partition's shard. A callback may run before its call returns.
 // Ownership: a part of Tiering. Call Stop before destroying it.
-// Errors:    kStorage; kTimedOut if the store is slow, in which case a retry finds the listings and
-//            blocks that have arrived meanwhile.
+// Errors:    see RemoteReads.
 #pragma once
 
 #include <cstdint>
@@ -11,30 +10,22 @@
 #include <memory>
 #include <optional>
 
-#include "broker/partition/partition.h"
+#include "broker/partition/remote_reads.h"
 #include "broker/partition/tiering/remote_blocks.h"
 
 namespace garam {
 
 class RemoteSearch {
  public:
-  struct Result {
-    std::optional<Bytes> batch{};
-    int64_t timestamp_ms = -1;
-    Offset searched_until{};  // The search has covered the offsets below this one.
-  };
-  using Done = absl::AnyInvocable<void(absl::StatusOr<Result>) &&>;
+  using Done = RemoteReads::SearchDone;
 
   RemoteSearch(const TierContext& context, RemoteIndex& index, RemoteBlocks& blocks)
       : context_(context), index_(index), blocks_(blocks) {}
 
-  // Gives the first batch from `from` on whose largest timestamp is at least `timestamp_ms`.
+  // See RemoteReads.
   void FindBatch(int64_t timestamp_ms, Offset from, Done done);
-  // Gives the largest timestamp, and no batch.
   void FindMaxTimestamp(Done done);
-  // Gives the first timestamp of the block that has `offset`, without downloading the block. It
-  // waits only briefly, because a scrape of the metrics waits for it.
-  void EstimateTimestamp(Offset offset, Done done);
+  void EstimateTimestamp(Offset from, Done done);
 
   // Fails the running searches.
   void Stop(const absl::Status& reason);
@@ -45,10 +36,12 @@ class RemoteSearch {
     Done done;
     TimerId timer = kNoTimer;
     int64_t timestamp_ms = -1;
+    MonoTime deadline{};
+    Duration error_delay{};
   };
 
-  Id Begin(Duration timeout, int64_t timestamp_ms, Done done);
-  void End(Id id, absl::StatusOr<Result> result);
+  Id Begin(Duration timeout, Duration error_delay, int64_t timestamp_ms, Done done);
+  void End(Id id, absl::StatusOr<RemoteFound> result);
   // Wraps `next`, which continues a search with the value of a successful step at `offset`.
   template <class Next>
   auto Step(Id id, Offset offset, Next next);
@@ -58,6 +51,7 @@ class RemoteSearch {
   void SearchSegment(Id id, Offset from);
   void MaximizeListing(Id id, Offset from);
   void MaximizeSegment(Id id, Offset from);
+  void EstimateInSegment(Id id, Offset from);
 
   const TierContext& context_;
   RemoteIndex& index_;
