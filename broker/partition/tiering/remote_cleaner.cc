@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "broker/partition/tiering/tier_decisions.h"
 #include "common/logging.h"
 #include "common/mutation.h"
 
@@ -73,15 +74,20 @@ void RemoteCleaner::Survey() {
       });
 }
 
-// After an unclean election, an earlier leader may have deleted objects below a log start offset
-// that this replica has never received.
+void RemoteCleaner::SurveyAgain() {
+  is_surveyed_ = false;
+  StepAt(context_.now());
+}
+
+// A leader from before an unclean election may delete objects below a log start offset that this
+// replica has never received.
 absl::Status RemoteCleaner::OnSurveyed(const std::vector<StartMarker>& markers) {
   if (markers.empty() || Mutated(Mutation::kStartMarkerIgnored)) return absl::OkStatus();
   storage::TierState state = *writer_.LatestTier();
-  const Offset start = std::min(markers.back().start, state.local_start);
-  if (start <= state.start || markers.back().term >= context_.partition.replica.core().term()) {
-    return absl::OkStatus();
-  }
+  const Offset start = std::min(
+      MarkedStart(markers, context_.partition.Epochs(), context_.partition.replica.core().term()),
+      context_.partition.offsets.high_watermark());
+  if (start <= state.start) return absl::OkStatus();
   LogWarn("{}: an earlier leader has deleted the remote records below offset {}",
           context_.partition.identity.name(), start.value());
   state.AdvanceStart(start);
@@ -136,7 +142,9 @@ void RemoteCleaner::ListGarbage() {
         if (!found.empty()) return found;
         ASSIGN_OR_RETURN(const std::vector<StartMarker> markers, objects.ListMarkers());
         for (const StartMarker& marker : markers) {
-          if (marker < kept) found.push_back({NameOf(marker), 0});
+          // The next survey needs a marker with a higher offset.
+          const bool is_ahead = marker.generation == kept.generation && marker.start > kept.start;
+          if (marker < kept && !is_ahead) found.push_back({NameOf(marker), 0});
         }
         return found;
       },

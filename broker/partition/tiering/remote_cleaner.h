@@ -25,6 +25,8 @@ class RemoteCleaner {
 
   // Looks for work no later than `when`.
   void StepAt(MonoTime when) { task_.StepAt(when); }
+  // Reads the start markers again, because one of them may explain a missing object.
+  void SurveyAgain();
 
   // Whether the store has this partition's objects, and has accepted a write in this term.
   bool is_store_checked() const { return published_.has_value(); }

@@ -14,8 +14,10 @@ constexpr size_t kIndexEntryBytes = 256;
 
 }  // namespace
 
-RemoteIndex::RemoteIndex(const TierContext& context)
-    : context_(context), trim_(context.executor(), [this] { Trim(); }) {}
+RemoteIndex::RemoteIndex(const TierContext& context, std::function<void()> on_missing)
+    : context_(context),
+      on_missing_(std::move(on_missing)),
+      trim_(context.executor(), [this] { Trim(); }) {}
 
 RemoteIndex::Listing RemoteIndex::FindListing(Offset offset) {
   for (auto at = listings_.upper_bound(offset); at != listings_.end(); ++at) {
@@ -60,6 +62,7 @@ void RemoteIndex::OnListed(Offset offset, absl::StatusOr<std::vector<RemoteSegme
   } else {
     result = listed.status();
     context_.stats->fetch_errors.Add();
+    if (absl::IsNotFound(listed.status()) && offset >= context_.log().start_offset()) on_missing_();
   }
   // A missing object affects only its own offsets.
   const auto is_answered = [&](Offset wanted) {

@@ -6,6 +6,7 @@
 // Errors:    those of storage::PartitionObjects.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <vector>
@@ -26,7 +27,8 @@ class RemoteIndex {
   };
   using SegmentDone = absl::AnyInvocable<void(absl::StatusOr<Segment>) &&>;
 
-  explicit RemoteIndex(const TierContext& context);
+  // `on_missing` runs when a listing lacks an offset of the log.
+  RemoteIndex(const TierContext& context, std::function<void()> on_missing);
 
   // Gives consecutive segments, one of which has `offset`. The offset must have been uploaded.
   void List(Offset offset, ListDone done);
@@ -53,6 +55,7 @@ class RemoteIndex {
   void Trim();
 
   const TierContext& context_;
+  const std::function<void()> on_missing_;
   std::map<Offset, Cached<Listing>> listings_;  // By the end of the last segment.
   std::map<storage::RemoteSegment, Cached<std::shared_ptr<const storage::Trailer>>> trailers_;
   // One listing runs at a time, because it probably has the other offsets too.

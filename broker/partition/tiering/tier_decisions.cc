@@ -138,6 +138,19 @@ std::vector<SegmentInfo> RemoteOnlySegments(const TierState& state,
   return segments;
 }
 
+Offset MarkedStart(std::span<const storage::StartMarker> markers, const TermRows& epochs,
+                   Term term) {
+  Offset start;
+  for (const storage::StartMarker& marker : markers) {
+    if (marker.term >= term) continue;
+    const auto later = std::ranges::upper_bound(epochs.rows(), marker.term, {}, &TermRow::term);
+    start =
+        std::max(start, later == epochs.rows().end() ? marker.start
+                                                     : std::min(marker.start, later->first_offset));
+  }
+  return start;
+}
+
 TermRows AllEpochs(const TierState& state, const TermRows& local) {
   TermRows all = state.epochs;
   for (const TermRow& row : local.rows()) {

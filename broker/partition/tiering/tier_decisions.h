@@ -54,6 +54,11 @@ std::vector<storage::SegmentInfo> RemoteOnlySegments(const storage::TierState& s
                                                      std::span<const storage::RemoteSegment> listed,
                                                      LocalSegments local);
 
+// The offset below which the leaders before `term` may delete this log's objects, as their markers
+// show. A leader spares the records of later epochs.
+Offset MarkedStart(std::span<const storage::StartMarker> markers, const TermRows& epochs,
+                   Term term);
+
 // The leader epochs of the remote and the local records.
 TermRows AllEpochs(const storage::TierState& state, const TermRows& local);
 

@@ -24,6 +24,10 @@ class TierLeader {
   void OnProgress();
   // Called at each retention check, instead of PartitionWriter::ApplyRetention.
   void ApplyRetention();
+  // A reader has not found the object of an offset.
+  void OnObjectMissing() {
+    if (mode() == Mode::kOn) cleaner_->SurveyAgain();
+  }
 
  private:
   using Mode = storage::TierState::Mode;

@@ -29,7 +29,10 @@ class Tiering {
         leadership_(leadership),
         producers_(producers),
         writer_(writer),
-        index_(context_),
+        index_(context_,
+               [this] {
+                 if (leader_) leader_->OnObjectMissing();
+               }),
         blocks_(context_, index_),
         fetches_(context_, blocks_, std::move(wake)),
         search_(context_, index_, blocks_) {}

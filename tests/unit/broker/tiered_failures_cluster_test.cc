@@ -176,6 +176,25 @@ TEST_F(TieredFailuresTest, AMissingObjectIsUploadedAgainBeforeItsLocalDeletion) 
   for (const auto& [segment, key] : segments) EXPECT_TRUE(bucket_.objects.contains(key)) << key;
 }
 
+// The replicas that an unclean election has left out can elect a leader before they learn of it.
+TEST_F(TieredFailuresTest, ALeaderAdoptsTheLaterDeletionsOfAnAbandonedHistory) {
+  Start();
+  Write(30);
+  AwaitLocalStart(16);
+  cluster_.Kill(LeaderId());
+  Write(30);
+  AwaitLocalStart(46);
+  const auto [first, key] = *Segments().begin();
+  const storage::StartMarker marker{first.generation, first.epoch, Offset(50)};
+  bucket_.objects[key.substr(0, key.rfind('/') + 1) + NameOf(marker)] = "";
+  bucket_.objects.erase(key);
+  RunFor(5000);  // The repeated sweep must keep the marker.
+  EXPECT_FALSE(FetchFrom(0).ok());
+  ASSERT_TRUE(cluster_.RunUntil([&] { return LogStart() > 0; }));
+  EXPECT_EQ(LogStart(), 30);
+  ExpectRecords(30, 60);
+}
+
 TEST_F(TieredFailuresTest, ALateDeletionAfterDisablingSparesTheNextUploads) {
   Start({{"local.retention.bytes", "-2"}});
   Write(30);
