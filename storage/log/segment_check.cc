@@ -29,6 +29,16 @@ bool AddsUp(const SegmentPoint& end, int64_t footer_at, const SegmentFooter& foo
          end.offset == footer.next_offset;
 }
 
+int64_t FooterPosition(const ManifestSegment& segment) {
+  return segment.size_bytes - static_cast<int64_t>(kFooterBytes);
+}
+
+absl::Status SegmentDamagedAt(const ManifestSegment& segment, int64_t position) {
+  return MakeError(Errc::kCorruptRecord,
+                   absl::StrCat("segment ", segment.header.base_offset.value(),
+                                " is damaged at byte ", position));
+}
+
 }  // namespace
 
 bool IsEntryKind(uint8_t kind) {
@@ -55,32 +65,29 @@ absl::StatusOr<std::optional<SegmentFooter>> ReadFooter(File& file, int64_t size
 }
 
 absl::Status CheckSegment(File& file, const ManifestSegment& segment, const TermRows& terms) {
-  return CheckSegment(file, segment, terms, [](const Frame& /*frame*/) {});
+  ASSIGN_OR_RETURN(std::optional<SegmentHeader> header, ReadHeader(file, segment.size_bytes));
+  if (header != segment.header) return SegmentDamagedAt(segment, 0);
+  ASSIGN_OR_RETURN(std::optional<SegmentFooter> footer, ReadFooter(file, segment.size_bytes));
+  if (footer != segment.footer) return SegmentDamagedAt(segment, FooterPosition(segment));
+  return CheckFrames(file, segment, terms, [](const Frame& /*frame*/) {});
 }
 
-absl::Status CheckSegment(File& file, const ManifestSegment& segment, const TermRows& terms,
-                          absl::FunctionRef<void(const Frame&)> visit) {
-  const auto damaged = [&](int64_t position) {
-    return MakeError(Errc::kCorruptRecord,
-                     absl::StrCat("segment ", segment.header.base_offset.value(),
-                                  " is damaged at byte ", position));
-  };
-  ASSIGN_OR_RETURN(std::optional<SegmentHeader> header, ReadHeader(file, segment.size_bytes));
-  if (header != segment.header) return damaged(0);
-  const int64_t footer_at = segment.size_bytes - static_cast<int64_t>(kFooterBytes);
-  ASSIGN_OR_RETURN(std::optional<SegmentFooter> footer, ReadFooter(file, segment.size_bytes));
-  if (footer != segment.footer) return damaged(footer_at);
+absl::Status CheckFrames(File& file, const ManifestSegment& segment, const TermRows& terms,
+                         absl::FunctionRef<void(const Frame&)> visit) {
+  const int64_t footer_at = FooterPosition(segment);
   SegmentPoint at = FirstPoint(segment.header);
   FrameScanner scanner(file, IoMode::kWait, at.position, footer_at, kWindowBytes);
-  while (at.index <= footer->last_index) {
+  while (at.index <= segment.footer.last_index) {
     Frame frame;
     ASSIGN_OR_RETURN(FrameFound found, scanner.Peek(/*whole=*/true, &frame));
-    if (found != FrameFound::kFrame || !Fits(frame, at, terms)) return damaged(at.position);
+    if (found != FrameFound::kFrame || !Fits(frame, at, terms))
+      return SegmentDamagedAt(segment, at.position);
     visit(frame);
     at = at.After(frame);
     scanner.Skip(frame);
   }
-  return AddsUp(at, footer_at, *footer) ? absl::OkStatus() : damaged(at.position);
+  return AddsUp(at, footer_at, segment.footer) ? absl::OkStatus()
+                                               : SegmentDamagedAt(segment, at.position);
 }
 
 }  // namespace garam::storage

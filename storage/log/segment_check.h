@@ -29,8 +29,8 @@ bool HasPlaceInLog(const Frame& frame);
 // Reads all of a sealed segment: every frame's checksum, offset, term and index, and that they add
 // up to the footer. kCorruptRecord when not.
 absl::Status CheckSegment(File& file, const ManifestSegment& segment, const TermRows& terms);
-// The same. It visits each verified frame between the header and the footer.
-absl::Status CheckSegment(File& file, const ManifestSegment& segment, const TermRows& terms,
-                          absl::FunctionRef<void(const Frame&)> visit);
+// The same without reading the header and the footer. It visits each verified frame.
+absl::Status CheckFrames(File& file, const ManifestSegment& segment, const TermRows& terms,
+                         absl::FunctionRef<void(const Frame&)> visit);
 
 }  // namespace garam::storage

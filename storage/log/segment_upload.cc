@@ -53,13 +53,16 @@ class BlockBuilder {
   std::vector<BlockInfo> blocks_;
 };
 
-// Reads each block again, and checks that it has not changed since it was verified.
+// Reads each block again, and checks that it has not changed since it was verified. The footer
+// comes from memory, because its write may still be queued.
 class SegmentBody final : public ObjectBody {
  public:
-  SegmentBody(File& file, std::string path, std::vector<BlockInfo> blocks, Bytes trailer)
+  SegmentBody(File& file, std::string path, std::vector<BlockInfo> blocks, Bytes footer,
+              Bytes trailer)
       : file_(file),
         path_(std::move(path)),
         blocks_(std::move(blocks)),
+        footer_(std::move(footer)),
         trailer_(std::move(trailer)) {}
 
   int64_t size() const override {
@@ -71,10 +74,13 @@ class SegmentBody final : public ObjectBody {
     if (index == blocks_.size()) return trailer_;
     const BlockInfo& block = blocks_[index];
     MutableBuffer buffer(block.size);
+    const std::string_view footer = index + 1 == blocks_.size() ? footer_.view() : "";
+    const size_t wanted = block.size - footer.size();
     ASSIGN_OR_RETURN(const size_t count,
-                     ReadAt(file_, IoMode::kWait, block.position, buffer.data(), block.size));
-    Bytes bytes = buffer.View(0, count);
-    if (count == block.size && Crc32c(bytes.view()) == block.checksum) return bytes;
+                     ReadAt(file_, IoMode::kWait, block.position, buffer.data(), wanted));
+    std::ranges::copy(footer, buffer.data() + wanted);
+    Bytes bytes = buffer.View(0, block.size);
+    if (count == wanted && Crc32c(bytes.view()) == block.checksum) return bytes;
     return MakeError(Errc::kCorruptRecord,
                      fmt::format("{} is damaged at or after byte {}", path_, block.position));
   }
@@ -83,22 +89,27 @@ class SegmentBody final : public ObjectBody {
   File& file_;
   const std::string path_;
   const std::vector<BlockInfo> blocks_;
+  const Bytes footer_;
   const Bytes trailer_;
 };
 
+SegmentFooter FooterOfSealed(const SealedSegment& segment) {
+  return {segment.end.index - 1,
+          segment.last_term,
+          segment.end.offset,
+          segment.end.checksum,
+          segment.compacted,
+          segment.end.max_timestamp_ms,
+          segment.end.max_timestamp_offset};
+}
+
 absl::StatusOr<std::vector<BlockInfo>> ScanBlocks(File& file, const SegmentUpload& upload) {
   const SealedSegment& segment = upload.segment;
-  const SegmentFooter footer{segment.end.index - 1,
-                             segment.last_term,
-                             segment.end.offset,
-                             segment.end.checksum,
-                             segment.compacted,
-                             segment.end.max_timestamp_ms,
-                             segment.end.max_timestamp_offset};
+  const SegmentFooter footer = FooterOfSealed(segment);
   BlockBuilder builder(segment, upload.block_bytes);
   builder.Add(EncodeHeader(segment.header).view());
-  RETURN_IF_ERROR(CheckSegment(file, {segment.header, footer, segment.size_bytes}, upload.terms,
-                               [&builder](const Frame& frame) { builder.Add(frame); }));
+  RETURN_IF_ERROR(CheckFrames(file, {segment.header, footer, segment.size_bytes}, upload.terms,
+                              [&builder](const Frame& frame) { builder.Add(frame); }));
   builder.Add(EncodeFooter(footer).view());
   return builder.Take();
 }
@@ -123,7 +134,8 @@ absl::StatusOr<RemoteSegment> UploadSegment(const PartitionObjects& objects, Seg
       .has_timestamps = has_timestamps,
       .time_ms = has_timestamps ? local.end.max_timestamp_ms : upload.modified_ms,
       .checksum = Crc32c(trailer_bytes.view())};
-  SegmentBody body(*file, local.file->path(), std::move(trailer.blocks), trailer_bytes);
+  SegmentBody body(*file, local.file->path(), std::move(trailer.blocks),
+                   EncodeFooter(FooterOfSealed(local)), trailer_bytes);
   RETURN_IF_ERROR(objects.Put(NameOf(segment), body));
   RETURN_IF_ERROR(objects.GetTrailer(segment).status());
   return segment;

@@ -164,6 +164,27 @@ TEST_F(TieredFailuresTest, AReaderContinuesAfterItsObjectHasExpired) {
   ExpectRecords(10, 30);
 }
 
+// The leader syncs a segment's end before it is committed, and its disk stalls before the footer.
+TEST_F(TieredFailuresTest, AFooterThatIsNotWrittenYetIsNoDamage) {
+  Start({{"local.retention.bytes", "-2"}});
+  RunFor(1000);
+  const NodeId leader = LeaderId();
+  const std::shared_ptr<DataPartition> partition = Leader();
+  for (int64_t offset = 0; offset < 12; ++offset) {
+    const MonoTime now = cluster_.clock().Mono();
+    for (const NodeId node : {NodeId(1), NodeId(2), NodeId(3)}) {
+      if (node != leader) cluster_.StallDisk(node, now + Millis(200));
+    }
+    partition->Produce(BatchAt(offset).Build(), Acks::kAll, now + Millis(9000), [](const auto&) {});
+    RunFor(100);
+    cluster_.StallDisk(leader, now + Millis(700));
+    RunFor(1500);
+    ASSERT_EQ(LeaderId(), leader);
+  }
+  EXPECT_EQ(On(leader), partition);
+  EXPECT_GE(Segments().size(), 2U);
+}
+
 TEST_F(TieredFailuresTest, AMissingObjectIsUploadedAgainBeforeItsLocalDeletion) {
   Start({{"local.retention.bytes", "-2"}});
   Write(30);
