@@ -71,6 +71,9 @@ TEST(FixedSeedsTest, PastBugsStayFixed) {
       {2472, "transactions-mixed",
        "a transaction was open again once its marker was compacted away"},
       {1035, "transactions", "a new leader returned the high watermark as the last stable offset"},
+      {71, "tiered-unclean",
+       "an abandoned leader deleted objects, and the log start offset stayed"},
+      {459, "tiered-unclean", "an upload took a footer that was not written yet for damage"},
   };
   for (const Case& regression : kRegressions) {
     Options options = *Options::Draw(regression.seed, regression.profile);

@@ -429,6 +429,7 @@ void Tiered(Options& options) {
     options.faults[static_cast<size_t>(fault)] = false;
   }
   options.faults[static_cast<size_t>(Fault::kKill)] = true;
+  options.faults[static_cast<size_t>(Fault::kDepose)] = options.seed % 3 == 0;
   options.fault_every = std::min<Duration>(options.fault_every, Millis(800));
   options.fault_speedup = 2;
   options.length = std::chrono::seconds(10);
@@ -441,7 +442,7 @@ void TieredWithChanges(Options& options) {
   Tiered(options);
   options.faults[static_cast<size_t>(Fault::kTierChanges)] = true;
   options.faults[static_cast<size_t>(Fault::kCompact)] = compacts;
-  for (const Fault fault : {Fault::kPause, Fault::kDiskError, Fault::kDiskFull}) {
+  for (const Fault fault : {Fault::kPause, Fault::kDepose, Fault::kDiskError, Fault::kDiskFull}) {
     options.faults[static_cast<size_t>(fault)] = false;
   }
   options.fault_every = Millis(800);

@@ -153,7 +153,7 @@ class Simulation {
       open_groups_.push_back(replica.group());
       // What it still writes while it closes its logs counts, too.
       if (!world_.failed()) oracle_.Check(node.id(), replica);
-      if (!world_.failed()) tier_check_.Check(replica);
+      if (!world_.failed()) tier_check_.Check(node, replica);
       isr_check_.Check(node.id(), replica, node.core().config().replica_lag_time_max);
       if (!world_.failed() && node.running() && replica.leads()) {
         leader_check_.CheckSuccessor(node, replica.core());

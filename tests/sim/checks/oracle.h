@@ -252,7 +252,8 @@ class Oracle {
     int history_at_loss = 0;
     std::pair<Term, LogIndex> best_at_loss;
     MonoTime may_disable_until{};  // Tiering.
-    Offset proposed_local_start;   // The highest one.
+    int64_t disabled_generation = -1;
+    Offset proposed_local_start;  // The highest one.
   };
 
   static constexpr int64_t kAroundSegment = storage::kHeaderBytes + storage::kFooterBytes;

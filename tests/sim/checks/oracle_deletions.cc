@@ -125,8 +125,13 @@ void Oracle::CheckAsked(NodeId node, RaftGroupId group, const raft::Core& core, 
 bool Oracle::MayGo(const Truth& truth, const raft::Core& core, LogIndex index, Offset start) {
   const Group& shared = groups_[core.group()];
   const int64_t now_ms = kWallStartMs + world_.now_us() / 1000;
-  bool is_expired = options_.retention_ms >= 0;
+  bool is_expired = options_.retention_ms >= 0 || options_.compacted;
   int64_t kept = kAroundSegment;
+  // A segment that compaction has emptied has no timestamp, and may be deleted at once.
+  std::set<Offset> live;
+  if (options_.compacted) {
+    for (const auto& [key, offset] : LiveKeys(core.group())) live.insert(offset);
+  }
   // Above its commit index, a deposed leader's log may differ from the committed one.
   const LogIndex same = std::min(truth.frontier(), core.commit_index());
   for (LogIndex i(1); i < index; i = i + 1) {
@@ -141,7 +146,11 @@ bool Oracle::MayGo(const Truth& truth, const raft::Core& core, LogIndex index, O
     const bool is_dropped = entry->kind == EntryKind::kBatch && entry->next_offset <= start;
     const bool was_dropped = is_dropped && entry->next_offset <= truth.may_start;
     kept = is_dropped ? kAroundSegment : kept + entry->bytes;
-    if (is_dropped && !was_dropped && now_ms - entry->max_timestamp_ms <= options_.retention_ms)
+    if (!is_dropped || was_dropped) continue;
+    if (options_.compacted &&
+        live.lower_bound(entry->base_offset) == live.lower_bound(entry->next_offset))
+      continue;
+    if (options_.retention_ms < 0 || now_ms - entry->max_timestamp_ms <= options_.retention_ms)
       is_expired = false;
   }
   return is_expired || (options_.retention_bytes >= 0 && kept >= options_.retention_bytes);

@@ -1,5 +1,6 @@
 // The oracle's checks of tiered partitions: uploads, fetches and searches.
 #include <algorithm>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "common/crc32c.h"
@@ -33,8 +34,9 @@ void Oracle::CheckProposedTier(NodeId node, RaftGroupId group, const storage::Ti
     return Raise(shared.proposed_local_start, state.local_start);
   }
   if (state.mode != storage::TierState::Mode::kDeleting) return;
-  if (truth.tier != nullptr && truth.tier->mode == state.mode) return;
-  if (world_.now() > shared.may_disable_until) {
+  const bool is_new =
+      std::exchange(shared.disabled_generation, state.generation) != state.generation;
+  if (is_new && world_.now() > shared.may_disable_until) {
     return Fail(node, group, "disables tiering, although the topic has it enabled");
   }
   Raise(truth.may_start, std::min(state.start, shared.proposed_local_start));
@@ -107,9 +109,12 @@ bool Oracle::IsFirstMatch(const Truth& truth, Offset start, const Search& search
                           const FoundOffset& found) {
   const bool is_found = found.offset >= Offset(0);
   if (is_found) {
-    if (found.offset < search.start || found.offset >= truth.end_offset) return false;
-    const size_t at = std::prev(truth.index_of.upper_bound(found.offset))->second;
-    if (truth.committed[at].max_timestamp_ms != found.timestamp_ms) return false;
+    if (found.offset >= truth.end_offset) return false;
+    const Entry& entry =
+        truth.committed[std::prev(truth.index_of.upper_bound(found.offset))->second];
+    // The largest timestamp is searched in whole batches, and the log may start within one.
+    if ((search.timestamp_ms ? found.offset : entry.next_offset - 1) < search.start) return false;
+    if (entry.max_timestamp_ms != found.timestamp_ms) return false;
     if (found.timestamp_ms < search.timestamp_ms.value_or(0)) return false;
   }
   const int64_t wanted_ms = search.timestamp_ms.value_or(found.timestamp_ms + 1);

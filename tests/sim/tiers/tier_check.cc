@@ -72,7 +72,23 @@ void TierCheck::FollowMetadata(const SimNode& node) {
   });
 }
 
-void TierCheck::Check(const Replica& replica) {
+// A replica that believes its log to be damaged begins again, in doubt.
+void TierCheck::CheckNotRebuilt(const SimNode& node, const Replica& replica) {
+  if (env_.options.has_recoveries() || env_.options.has(Fault::kMoves) ||
+      env_.options.has(Fault::kDiskError) || env_.options.has(Fault::kDiskFull))
+    return;
+  uint64_t& life = intact_in_life_[{node.id(), replica.group()}];
+  if (!replica.core().in_doubt()) {
+    life = node.life();
+  } else if (life == node.life()) {
+    env_.world.Fail(absl::StrCat("node ", node.id().value(), ", group ", replica.group().value(),
+                                 ": an intact replica is rebuilt"));
+  }
+}
+
+void TierCheck::Check(const SimNode& node, const Replica& replica) {
+  if (!env_.options.has(Fault::kTiered) || replica.group() == kMetadataGroup) return;
+  CheckNotRebuilt(node, replica);
   if (replica.log().tier() == nullptr) return;
   const storage::TierStatePtr& state = env_.oracle.tier(replica.group());
   if (state == nullptr) return;
@@ -211,14 +227,19 @@ std::string TierCheck::WaitingInStore(const DataPartition& leader) {
       }));
   if (state.mode == TierState::Mode::kOff)
     return objects > 0 ? "objects outlast the disabling" : "";
-  if (objects != segments.size() + 1) return "there is not exactly one start marker";
+  // The marker of an abandoned history stays until the log start offset has passed it.
+  if (objects > segments.size() + 1 && env_.oracle.AbandonedStart(leader.group()) <= state.start) {
+    return "there are several start markers";
+  }
   if (!segments.empty() && segments.front().end <= state.start) {
     return "an object is below the log start offset";
   }
-  // The bytes that would remain without the first segment, which is remote.
+  // After compaction or a recovery, several objects of different sizes can have the same records.
   const TopicConfig& config = *leader.config();
-  if (!state.has_remote_only() || env_.options.has(Fault::kCompact)) return "";
-  int64_t later_bytes = 0;
+  if (!state.has_remote_only() || env_.options.has(Fault::kCompact) ||
+      env_.options.has_recoveries())
+    return "";
+  int64_t later_bytes = 0;  // Without the first segment, which is remote.
   Offset next = state.start;
   for (const RemoteSegment& segment : segments) {
     if (segment.end <= next || segment.end > state.local_start) continue;

@@ -10,6 +10,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "storage/remote/object_keys.h"
@@ -35,7 +36,7 @@ class TierCheck {
   // Call it after each turn of `node`, before the oracle sees its replicas.
   void FollowMetadata(const SimNode& node);
   // Call it after the oracle has seen `replica`.
-  void Check(const Replica& replica);
+  void Check(const SimNode& node, const Replica& replica);
   // The work that a healed cluster has yet to do, or "".
   std::string Waiting();
 
@@ -55,6 +56,7 @@ class TierCheck {
   Segments SegmentsIn(const std::string& prefix) const;
   void OnStored(const std::string& key, const std::string& bytes);
   void OnDeleted(const std::string& key);
+  void CheckNotRebuilt(const SimNode& node, const Replica& replica);
   void CheckCovered(RaftGroupId group, Offset end);
   std::string WaitingIn(const TopicImage& topic, int32_t index);
   std::string WaitingOnReplicas(const DataPartition& leader);
@@ -64,6 +66,7 @@ class TierCheck {
   const SimBucket& bucket_;
   std::shared_ptr<const MetadataImage> newest_;
   std::map<RaftGroupId, Tiered> groups_;
+  std::map<std::pair<NodeId, RaftGroupId>, uint64_t> intact_in_life_;
   size_t uploads_ = 0;
 };
 
