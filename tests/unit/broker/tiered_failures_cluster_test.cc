@@ -222,6 +222,27 @@ TEST_F(TieredFailuresTest, AReaderContinuesAfterItsObjectHasExpired) {
   ExpectRecords(10, 30);
 }
 
+// The leader syncs a segment's end before it is committed, and its disk stalls before the footer.
+TEST_F(TieredFailuresTest, AFooterThatIsNotWrittenYetIsNoDamage) {
+  Start({{"local.retention.bytes", "-2"}});
+  RunFor(1000);
+  const NodeId leader = LeaderId();
+  const std::shared_ptr<DataPartition> partition = Leader();
+  for (int64_t offset = 0; offset < 12; ++offset) {
+    const MonoTime now = cluster_.clock().Mono();
+    for (const NodeId node : {NodeId(1), NodeId(2), NodeId(3)}) {
+      if (node != leader) cluster_.StallDisk(node, now + Millis(200));
+    }
+    partition->Produce(BatchAt(offset).Build(), Acks::kAll, now + Millis(9000), [](const auto&) {});
+    RunFor(100);
+    cluster_.StallDisk(leader, now + Millis(700));
+    RunFor(1500);
+    ASSERT_EQ(LeaderId(), leader);
+  }
+  EXPECT_EQ(On(leader), partition);
+  EXPECT_GE(Segments().size(), 2U);
+}
+
 TEST_F(TieredFailuresTest, AMissingObjectIsUploadedAgainBeforeItsLocalDeletion) {
   Start({{"local.retention.bytes", "-2"}});
   Write(30);
@@ -232,6 +253,25 @@ TEST_F(TieredFailuresTest, AMissingObjectIsUploadedAgainBeforeItsLocalDeletion) 
   AwaitLocalStart(16);
   ExpectRecords(0, 30);
   for (const auto& [segment, key] : segments) EXPECT_TRUE(bucket_.objects.contains(key)) << key;
+}
+
+// The replicas that an unclean election has left out can elect a leader before they learn of it.
+TEST_F(TieredFailuresTest, ALeaderAdoptsTheLaterDeletionsOfAnAbandonedHistory) {
+  Start();
+  Write(30);
+  AwaitLocalStart(16);
+  cluster_.Kill(LeaderId());
+  Write(30);
+  AwaitLocalStart(46);
+  const auto [first, key] = *Segments().begin();
+  const storage::StartMarker marker{first.generation, first.epoch, Offset(50)};
+  bucket_.objects[key.substr(0, key.rfind('/') + 1) + NameOf(marker)] = "";
+  bucket_.objects.erase(key);
+  RunFor(5000);  // The repeated sweep must keep the marker.
+  EXPECT_FALSE(FetchFrom(0).ok());
+  ASSERT_TRUE(cluster_.RunUntil([&] { return LogStart() > 0; }));
+  EXPECT_EQ(LogStart(), 30);
+  ExpectRecords(30, 60);
 }
 
 TEST_F(TieredFailuresTest, ALateDeletionAfterDisablingSparesTheNextUploads) {
