@@ -13,12 +13,14 @@
 #include "broker/app/broker_state.h"
 #include "broker/app/idle_metrics.h"
 #include "broker/app/shutdown_wait.h"
+#include "broker/app/tiered_store.h"
 #include "broker/asio/asio_executor.h"
 #include "broker/asio/shared_port.h"
 #include "broker/broker_core.h"
 #include "broker/cluster/directory/data_folder.h"
 #include "broker/config/broker_config.h"
 #include "broker/console/console.h"
+#include "broker/console/snapshot_writer.h"
 #include "broker/gateway/gateway.h"
 #include "broker/http/http_server.h"
 #include "broker/peers/auth/control_tunnels.h"
@@ -70,12 +72,15 @@ class BrokerProcess {
   void ListenOnExporterPort();
   void AddMetricSources();
   absl::Status MountConsole();
+  void Relay(NodeId node, RelayedRequest request, Duration timeout, RelayDone done);
   void HandleRelayed(RelayedRequest request, RelayDone done);
   size_t LogDescriptorsMax() const;
   void CloseDoors();
   void EndThreads();
   void LogReady() const;
 
+  // May be null. It is opened first, because a failure changes the configuration.
+  const std::unique_ptr<TieredStore> tiered_store_;
   const BrokerConfig config_;
   ProcessEvents& events_;
   SystemClock clock_;
@@ -104,7 +109,8 @@ class BrokerProcess {
   std::atomic<BrokerRunState> state_ = BrokerRunState::kStarting;
   Metrics metrics_;
   Metrics cluster_metrics_;
-  std::unique_ptr<console::Console> console_;  // Null if the console is off.
+  std::unique_ptr<console::Console> console_;           // Null if the console is off.
+  std::unique_ptr<console::SnapshotWriter> snapshots_;  // Null without an object store.
   std::unique_ptr<HttpServer> http_;
   std::unique_ptr<HttpServer> exporter_;  // Null unless the JMX exporter's port is open.
 };

@@ -45,6 +45,12 @@ absl::Status PartitionContext::CheckReadable(std::optional<Term> current_leader_
   return read_only() ? CheckEpoch(std::nullopt) : CheckLeader(current_leader_epoch);
 }
 
+TermRows PartitionContext::Epochs() const {
+  const storage::Log& log = replica.log();
+  if (log.tier() == nullptr || !log.tier()->has_remote_only()) return log.terms();
+  return log.tier()->EpochsWith(log.terms());
+}
+
 absl::Status PartitionContext::HungDiskError() const {
   return replica.leads() ? LeaderDiskHangs() : NotLeader();
 }

@@ -71,6 +71,9 @@ TEST(FixedSeedsTest, PastBugsStayFixed) {
       {2472, "transactions-mixed",
        "a transaction was open again once its marker was compacted away"},
       {1035, "transactions", "a new leader returned the high watermark as the last stable offset"},
+      {71, "tiered-unclean",
+       "an abandoned leader deleted objects, and the log start offset stayed"},
+      {459, "tiered-unclean", "an upload took a footer that was not written yet for damage"},
   };
   for (const Case& regression : kRegressions) {
     Options options = *Options::Draw(regression.seed, regression.profile);
@@ -151,6 +154,23 @@ TEST(FixedSeedsTest, ShareGroupsGetEveryRecordOfATruncatedLog) {
     recoveries += outcome.recoveries;
   }
   EXPECT_GT(recoveries, 0U);
+}
+
+// The sums show that segments are uploaded, and read from the store.
+TEST(FixedSeedsTest, TieredTopicsKeepTheirRecordsWhileTheStoreFails) {
+  SetLogLevel(LogLevel::kOff);
+  for (const std::string_view profile : {"tiered", "tiered-changes", "tiered-unclean"}) {
+    size_t uploads = 0;
+    size_t remote_reads = 0;
+    for (uint64_t seed = 1; seed <= 15; ++seed) {
+      const Outcome outcome = sim::Run(*Options::Draw(seed, profile), false);
+      EXPECT_EQ(outcome.failure, "") << "./dev sim --profile " << profile << " --seed " << seed;
+      uploads += outcome.uploads;
+      remote_reads += outcome.remote_reads;
+    }
+    EXPECT_GT(uploads, 100U) << profile;
+    EXPECT_GT(remote_reads, 500U) << profile;
+  }
 }
 
 TEST(FixedSeedsTest, EveryPartitionCommitsBesideADegradedBroker) {

@@ -12,6 +12,7 @@ LAYERS = {
     "proto/kafka": "",
     "storage": "",
     "storage/compaction": "storage",
+    "storage/stores": "security storage/remote",
     "storage/testing": "common/testing storage",
     "raft": "",
     "coordinator/metadata": "proto raft security",
@@ -24,7 +25,7 @@ LAYERS = {
     "client/formats": "",
     "client/schemas": "client client/browse client/formats proto/kafka security",
     "client/dead_letters": "client client/admin client/browse client/formats client/schemas proto/kafka",
-    "client/backup": "client client/browse proto/kafka security",
+    "client/backup": "client client/browse proto/kafka security storage/format storage/remote",
     "client/producer": "client client/admin proto/kafka",
     "client/rdkafka": "client proto/kafka security",
     "client/async": "client proto/kafka security",
@@ -33,7 +34,7 @@ LAYERS = {
     "console": "client client/admin client/browse client/dead_letters client/formats client/schemas proto/kafka",
 
     "broker/asio": "security",
-    "broker/config": "coordinator/groups coordinator/metadata coordinator/transactions security",
+    "broker/config": "coordinator/groups coordinator/metadata coordinator/transactions security storage/stores",
     "broker/events": "",
     "broker/quota": "coordinator/metadata",
     "broker/security": "broker/config broker/quota coordinator/metadata security",
@@ -63,11 +64,11 @@ LAYERS = {
                       "broker/records broker/security broker/share coordinator/groups coordinator/metadata "
                       "coordinator/transactions proto/kafka security",
     "broker/http": "broker broker/asio broker/config broker/security coordinator/metadata security",
-    "broker/console": "broker broker/config broker/http broker/peers client client/formats client/schemas console "
-                      "security",
+    "broker/console": "broker broker/config broker/http broker/peers client client/backup client/formats "
+                      "client/schemas console coordinator/metadata security storage/remote",
     "broker/app": "broker broker/asio broker/cluster broker/config broker/console broker/gateway broker/http "
                   "broker/peers/auth broker/peers/grpc broker/peers/streams broker/peers/wire broker/peers/zookeeper "
-                  "broker/replica broker/security security storage",
+                  "broker/replica broker/security security storage storage/stores",
 
     "cli/shared": "client client/producer client/rdkafka",
     "cli/experiment": "client client/async client/rdkafka proto/kafka",
@@ -75,13 +76,13 @@ LAYERS = {
                  "client/verifiable coordinator/groups/regex proto/kafka security storage/format",
     "cli/garam": "cli/experiment cli/kafka cli/shared client client/admin client/async client/backup "
                  "client/browse client/dead_letters client/formats client/producer client/rdkafka client/schemas "
-                 "proto/kafka security",
+                 "proto/kafka security storage/stores",
     "bench": "broker/partition/producers cli/experiment client client/async client/browse client/formats "
              "client/schemas proto/kafka security storage storage/compaction",
 }
 
 ASIO_USERS = ["broker/app", "broker/asio", "broker/gateway", "broker/http", "broker/peers/auth", "broker/peers/streams",
-              "security/sasl/http_client"]
+              "security/http/exchange"]
 # A library, its headers, the directories or files that may include them, and how many files at most.
 LIBRARIES = [
     ("gRPC", re.compile(r"^grpc(pp|\+\+)?/|\.grpc\.pb\.h$"), ["broker/peers/grpc"], None),
@@ -93,6 +94,6 @@ LIBRARIES = [
     ("PCRE2", re.compile(r"^pcre2"),
      ["cli/shared/topic_filter", "common/text/config_providers", "security/tls/principal_mapping"], 3),
     ("tcmalloc", re.compile(r"^gperftools/"), ["broker/app/heap_trim"], 1),
-    ("OpenSSL", re.compile(r"^openssl/"), ["security/sasl", "security/tls"], None),
+    ("OpenSSL", re.compile(r"^openssl/"), ["security/http/digests", "security/sasl", "security/tls"], None),
     ("prometheus-cpp", re.compile(r"^prometheus/"), ["common/metrics", "broker/http"], None),
 ]

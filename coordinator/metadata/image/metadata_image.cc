@@ -117,12 +117,8 @@ absl::Status MetadataImage::Change(const metadata::Command& command, Applied& ap
       RETURN_IF_ERROR(Create(command.create_topic()));
       applied.changed_topics.push_back(TopicId::FromRaw(command.create_topic().id()));
       return absl::OkStatus();
-    case metadata::Command::kDeleteTopic: {
-      ASSIGN_OR_RETURN(const TopicId id, TopicIdFromProto(command.delete_topic().id()));
-      RETURN_IF_ERROR(Delete(id));
-      applied.changed_topics.push_back(id);
-      return absl::OkStatus();
-    }
+    case metadata::Command::kDeleteTopic:
+      return Delete(command.delete_topic().id(), applied);
     case metadata::Command::kChangeReplicas: {
       ASSIGN_OR_RETURN(const TopicId id, Change(command.change_replicas()));
       applied.changed_topics.push_back(id);
@@ -161,6 +157,8 @@ absl::Status MetadataImage::Change(const metadata::Command& command, Applied& ap
     case metadata::Command::kSetScramUser:
       applied.security_changed = true;
       return ChangeSecurity(command);
+    case metadata::Command::kForgetTieredTopic:
+      return ForgetTiered(command.forget_tiered_topic().id());
     case metadata::Command::COMMAND_NOT_SET:
       break;
   }
@@ -302,6 +300,7 @@ absl::Status MetadataImage::Create(const metadata::CreateTopic& command) {
     return MakeError(Errc::kTopicExists, absl::StrCat("Topic '", topic.name, "' already exists."));
   }
   RETURN_IF_ERROR(CheckNew(topic.partitions));
+  NoteIfTiered(topic);
   topics_.Put(std::move(topic));
   return absl::OkStatus();
 }
@@ -327,6 +326,7 @@ absl::Status MetadataImage::Change(const metadata::AlterTopic& command, Applied&
   }
   TopicImage topic = *known;
   topic.configs = FromProto(command.configs());
+  NoteIfTiered(topic);
   topics_.Put(std::move(topic));
   applied.changed_topics.push_back(id);
   return absl::OkStatus();
@@ -380,12 +380,24 @@ void MetadataImage::Change(const metadata::SetResourceConfigs& command) {
       set.empty() ? configs.Erase(command.name()) : configs.Set(command.name(), std::move(set));
 }
 
-absl::Status MetadataImage::Delete(const TopicId& id) {
+absl::Status MetadataImage::Delete(const std::string& raw_id, Applied& applied) {
+  ASSIGN_OR_RETURN(const TopicId id, TopicIdFromProto(raw_id));
   const std::shared_ptr<const TopicImage> topic = FindTopic(id);
   if (topic == nullptr) {
     return MakeError(Errc::kUnknownTopicId, "This server does not host this topic ID.");
   }
   topics_.Erase(*topic);
+  applied.changed_topics.push_back(id);
+  if (tiered_topics_.Find(id) != nullptr) {
+    tiered_topics_ = tiered_topics_.Erase(id);
+    deleted_tiered_topics_ = deleted_tiered_topics_.Set(id, {});
+  }
+  return absl::OkStatus();
+}
+
+absl::Status MetadataImage::ForgetTiered(const std::string& raw_id) {
+  ASSIGN_OR_RETURN(const TopicId id, TopicIdFromProto(raw_id));
+  deleted_tiered_topics_ = deleted_tiered_topics_.Erase(id);
   return absl::OkStatus();
 }
 
