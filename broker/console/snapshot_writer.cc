@@ -23,8 +23,7 @@ const MetricFamily kSnapshotAge{
     MetricKind::kGauge,
     {"garam_remote_snapshot_age_seconds", "seconds",
      "The age of the newest snapshot of topics, ACLs and group offsets that this broker has seen "
-     "in "
-     "the object store. If there is none, the time since the broker first looked",
+     "in the object store. If there is none, the time since the broker first looked",
      "min(garam_remote_snapshot_age_seconds) > 600"}};
 
 // No login has this method, so only a node can put it into a request.
