@@ -110,9 +110,8 @@ class TieredClusterTest : public ::testing::Test {
     }
   }
 
-  void WriteInTransaction() {
-    BatchBuilder batch = BatchAt(0);
-    batch.more_attributes = 0x10;
+  void WriteInTransaction(BatchBuilder batch) {
+    batch.more_attributes |= 0x10;
     batch.producer_id = 7;
     batch.producer_epoch = 0;
     batch.base_sequence = 0;

@@ -89,7 +89,7 @@ TEST_F(TieredClusterTest, TheEpochsOfRemoteRecordsAreKnown) {
 
 TEST_F(TieredClusterTest, ATransactionDelaysTheUploadAndItsAbortIsKeptInTheObject) {
   Start();
-  WriteInTransaction();
+  WriteInTransaction(BatchAt(0));
   Write(10);
   RunFor(1000);
   EXPECT_TRUE(Segments().empty());
@@ -294,9 +294,13 @@ TEST_F(TieredClusterTest, ABlockStaysForAReaderThatRepeatsOrReturnsLate) {
 }
 
 TEST_F(TieredClusterTest, TheLagCountsNoRemoteMarkerAndUsesTheAppendTime) {
-  timestamp_of_ = [](int64_t) { return 1000; };
-  Start({{"message.timestamp.type", "LogAppendTime"}, {"local.retention.ms", "1000"}});
-  WriteInTransaction();
+  Start({{"local.retention.ms", "1000"}});
+  const int64_t appended_ms = cluster_.clock().WallMs();
+  BatchBuilder batch;
+  batch.more_attributes = 0x08;
+  batch.base_timestamp_ms = 1000;
+  batch.max_timestamp_ms = appended_ms;
+  WriteInTransaction(batch);
   EndTransaction(TransactionResult::kCommit);
   AwaitLocalStart(2);
   const auto find = [this](int64_t from) {
@@ -304,7 +308,7 @@ TEST_F(TieredClusterTest, TheLagCountsNoRemoteMarkerAndUsesTheAppendTime) {
         [&](auto done) { Leader()->FindRecord(Offset(from), done); });
   };
   EXPECT_EQ(OffsetIn(find(1)), -1);
-  EXPECT_GT(find(0)->timestamp_ms, 1000);
+  EXPECT_EQ(find(0)->timestamp_ms, appended_ms);
   Write(1);
   EXPECT_EQ(OffsetIn(find(1)), 2);
 }
