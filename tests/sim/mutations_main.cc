@@ -127,14 +127,14 @@ const std::vector<Row> kRows = {
     {Mutation::kOneWayPeerIsUp, "degraded: a one-way peer is up", 100, "degraded", 11},
     {Mutation::kDisksNotCompared, "degraded: disks not compared", 100, "degraded"},
     {Mutation::kDegradedStaysInIsr, "degraded: a replica stays in sync", 100, "degraded"},
-    {Mutation::kRemoteEpochIgnored, "tiered: a lost history's object", 500, "tiered-unclean"},
-    {Mutation::kRemoteAbortsOmitted, "tiered: aborts omitted", 200, "tiered"},
-    {Mutation::kUploadsUnstable, "tiered: an open transaction", 200, "tiered"},
-    {Mutation::kLocalDeletionUnverified, "tiered: deletion unverified", 200, "tiered"},
-    {Mutation::kDeletesAboveStart, "tiered: deletes above the start", 200, "tiered"},
-    {Mutation::kGenerationReused, "tiered: a generation reused", 500, "tiered-changes"},
-    {Mutation::kStartMarkerIgnored, "tiered: start marker ignored", 500, "tiered-unclean"},
-    {Mutation::kTierNotCopied, "tiered: state not copied", 200, "tiered"},
+    {Mutation::kRemoteEpochIgnored, "tiered: a lost history's object", 500, "tiered-unclean", 11},
+    {Mutation::kRemoteAbortsOmitted, "tiered: aborts omitted", 200, "tiered", 6},
+    {Mutation::kUploadsUnstable, "tiered: an open transaction", 200, "tiered", 6},
+    {Mutation::kLocalDeletionUnverified, "tiered: deletion unverified", 200, "tiered", 1},
+    {Mutation::kDeletesAboveStart, "tiered: deletes above the start", 200, "tiered", 8},
+    {Mutation::kGenerationReused, "tiered: a generation reused", 500, "tiered-changes", 39},
+    {Mutation::kStartMarkerIgnored, "tiered: start marker ignored", 500, "tiered-unclean", 71},
+    {Mutation::kTierNotCopied, "tiered: state not copied", 200, "tiered", 3},
 };
 
 // So many seeds from --first on come before a row's own, so that each commit tries new ones.

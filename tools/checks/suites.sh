@@ -6,6 +6,7 @@ source tools/checks/stages.sh
 
 # The budgets of ./dev extended. They do not depend on the speed of the machine.
 SIMULATOR_SEEDS=600
+TIERED_SIMULATOR_SEEDS=120  # Of each profile.
 NEMESIS_MINUTES=1
 # On release 0.2.0, these find a second cluster, stale offsets, skipped and aborted records, and incomplete backups.
 OPERATION_SEEDS=(2 3 7 8)
@@ -87,6 +88,12 @@ cost_tests() {
 }
 
 simulator() { build/release/tests/sim/sim --first "$SEED" "$@"; }
+
+# Only these profiles have an object store.
+tiered_simulations() {
+  local profile
+  for profile in tiered tiered-changes tiered-unclean; do simulator --profile "$profile" "$@" || return; done
+}
 
 simulator_mutations() {
   compile release sim_mutations
@@ -200,6 +207,7 @@ cmd_test() {
 stages_without_clusters() {
   stage "linters" lint
   stage "simulator, $SIMULATOR_SEEDS seeds from $SEED" simulator --seeds "$SIMULATOR_SEEDS"
+  stage "simulator, tiered storage" tiered_simulations --seeds "$TIERED_SIMULATOR_SEEDS"
   stage "simulator catches every mutation" simulator_mutations
 }
 
@@ -420,6 +428,7 @@ cmd_soak() {
   stage "simulator under ASan, three minutes" address_simulator --seconds 180
   stage "simulator, fifteen minutes from seed $SEED" simulator --seconds 900
   stage "simulator, loss of a majority" majority_loss_simulations
+  stage "simulator, tiered storage" tiered_simulations --seconds 300
   stage "fuzzers" fuzzers
   stage "end-to-end tests, long" run_pytest tests/e2e
   stage "end-to-end tests with four shards" four_shard_end_to_end_tests

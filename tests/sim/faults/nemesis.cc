@@ -91,24 +91,7 @@ void Nemesis::Do(Fault fault) {
       return Depose();
     case Fault::kStop:
       return Stop(node);
-    case Fault::kReorder:
-    case Fault::kDuplicate:
-    case Fault::kJoin:
-    case Fault::kRetry:
-    case Fault::kGroups:
-    case Fault::kRetention:
-    case Fault::kCompact:
-    case Fault::kTransactions:
-    case Fault::kStale:
-    case Fault::kShares:
-    case Fault::kOutage:
-    case Fault::kRecovery:
-    case Fault::kUnclean:
-    case Fault::kDegraded:
-    case Fault::kTiered:
-    case Fault::kStore:
-    case Fault::kLostObjects:
-    case Fault::kTierChanges:
+    default:  // The others are no events.
       return;
   }
 }
