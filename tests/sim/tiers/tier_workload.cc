@@ -147,7 +147,8 @@ void TierWorkload::KeepSearching() {
       const auto age_ms = static_cast<uint64_t>(world.now_us() / 1000);
       search.timestamp_ms = kWallStartMs + static_cast<int64_t>(world.Below(age_ms + 1));
     }
-    auto done = [this, search, source = SourceOfWaiting(data)](absl::StatusOr<FoundOffset> result) {
+    auto done = [this, search,
+                 source = SourceOfWaiting(data)](const absl::StatusOr<FoundOffset>& result) {
       if (!result.ok()) return;
       env_.world.After(Micros(10), [this, source, search, found = *result] {
         env_.oracle.OnFound(source, search, found);
