@@ -145,6 +145,14 @@ absl::Status Destination::CheckOwned(const Topic& topic) const {
         "If an earlier run has finished, nothing is left to do. Otherwise delete the topic, or "
         "leave it out with --topic. A restore can also use --rename.");
   }
+  const std::string id = RestoreIdIn(existing_.at(topic.name).own);
+  if (id.starts_with(topic.id.ToString()) &&
+      (topic.missing_checksum != 0 || id.find(",missing=") != std::string::npos)) {
+    return client::ErrorWithHint(
+        fmt::format("the missing objects of topic {} have changed since its restore began",
+                    topic.name),
+        "Delete the topic from the destination cluster, and run the command again.");
+  }
   return client::ErrorWithHint(
       fmt::format("topic {} is being restored from another topic or to another time", topic.name),
       "Finish that run with its own options, or delete the topic from the destination cluster.");

@@ -40,7 +40,8 @@ absl::StatusOr<Bytes> ReadObject(storage::ObjectStore& store, const std::string&
   if (size == 0) return Bytes();
   if (size > kObjectBytesMax) {
     return client::ErrorWithHint(
-        fmt::format("cannot read {}/{}: {} bytes are too many", store.name(), key, size),
+        fmt::format("cannot read {}/{}: the object is too large ({} bytes)", store.name(), key,
+                    size),
         "Name a location that Garam has written.");
   }
   absl::StatusOr<Bytes> bytes = store.Get(key, 0, static_cast<size_t>(size));

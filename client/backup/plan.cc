@@ -172,6 +172,7 @@ std::string SourceNameOf(const std::string& name) { return name.substr(0, name.f
 std::string RestoreIdOf(const Topic& topic, std::optional<int64_t> until_ms) {
   std::string id = topic.id.ToString();
   if (topic.generation > 0) id += fmt::format(",generation={}", topic.generation);
+  if (topic.missing_checksum != 0) id += fmt::format(",missing={:08x}", topic.missing_checksum);
   if (until_ms) id += fmt::format(",until={}", *until_ms);
   return id;
 }
@@ -182,7 +183,10 @@ std::map<std::string, std::optional<std::string>> PlanConfigChanges(const Topic&
                                                                     const Configs& defaults) {
   Configs wanted = overrides;
   wanted.insert(topic.configs.begin(), topic.configs.end());
-  for (const auto& [key, value] : topic.inherited) {
+  Configs inherited = topic.inherited;
+  // A tiered topic is not compacted, whatever the brokers' default is.
+  if (HasTrueConfig(topic, kTieringConfig)) inherited["cleanup.policy"] = "delete";
+  for (const auto& [key, value] : inherited) {
     if (!HasValue(defaults, key, value)) wanted.emplace(key, value);
   }
   std::map<std::string, std::optional<std::string>> changes;

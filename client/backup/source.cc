@@ -78,10 +78,12 @@ auto* FindByName(Topics& topics, const std::string& name) {
 
 using LeaderEpochs = std::map<client::TopicPartition, int32_t>;
 
-// Adds the partitions' leader epochs to `epochs`, unless it is null.
+// Adds the partitions' leader epochs to `epochs`, unless it is null. Those of offline partitions
+// are added only `with_offline`.
 absl::StatusOr<std::vector<Topic>> ListMatchingTopics(client::Client& client,
                                                       const TopicMatcher& matches,
-                                                      LeaderEpochs* epochs) {
+                                                      LeaderEpochs* epochs,
+                                                      bool with_offline = true) {
   kafka::MetadataRequest request;
   request.allow_auto_topic_creation = false;
   request.topics.reset();
@@ -104,7 +106,8 @@ absl::StatusOr<std::vector<Topic>> ListMatchingTopics(client::Client& client,
     size_t replicas = INT16_MAX;
     for (const auto& p : each.partitions) {
       replicas = std::min(replicas, p.replica_nodes.size());
-      if (epochs != nullptr) (*epochs)[{topic.name, p.partition_index}] = p.leader_epoch;
+      if (epochs == nullptr || (p.leader_id < 0 && !with_offline)) continue;
+      (*epochs)[{topic.name, p.partition_index}] = p.leader_epoch;
     }
     topic.replicas = std::max(static_cast<int32_t>(replicas), 1);
   }
@@ -119,8 +122,9 @@ absl::StatusOr<int64_t> OffsetInCurrentLog(client::Client& client, const LeaderE
                                            const client::CommittedOffset& committed) {
   const auto current = epochs.find(where);
   if (current == epochs.end()) return committed.offset;
-  return client::LowerToTruncation(client, where, committed.offset,
-                                   committed.leader_epoch.value_or(-1), current->second);
+  const absl::StatusOr<int64_t> lowered = client::LowerToTruncation(
+      client, where, committed.offset, committed.leader_epoch.value_or(-1), current->second);
+  return lowered.ok() ? lowered : ErrorAbout(where.ToString(), lowered.status());
 }
 
 absl::Status ReadOffsetsOfGroup(client::Client& client, const client::GroupListing& group,
@@ -273,7 +277,8 @@ absl::StatusOr<std::vector<Topic>> Source::DescribeWithGroups(const std::vector<
   const auto read = [&]() -> absl::Status {
     RETURN_IF_ERROR(ConfirmMetadata());
     LeaderEpochs epochs;
-    ASSIGN_OR_RETURN(with_groups, ListMatchingTopics(client_, matches_, &epochs));
+    ASSIGN_OR_RETURN(with_groups,
+                     ListMatchingTopics(client_, matches_, &epochs, !keeps_offline_offsets_));
     if (freshness_ == Freshness::kMayBeStale) return ReadAvailableGroupOffsets(with_groups);
     ASSIGN_OR_RETURN(const auto groups, ListEveryGroup());
     return ReadGroupOffsets(client_, groups, earlier, epochs, meter_, with_groups);

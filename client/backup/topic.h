@@ -68,6 +68,8 @@ struct Topic {
   // The topic is compacted, and its last finished run has ruled out missed tombstones. Releases
   // without that check drop this field when they write the manifest.
   bool are_keys_checked = false;
+  // In a restore from tiered storage: identifies the offsets whose objects are missing, if any are.
+  uint32_t missing_checksum = 0;
 
   friend bool operator==(const Topic&, const Topic&) = default;
 };

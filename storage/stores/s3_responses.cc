@@ -26,7 +26,7 @@ constexpr std::pair<std::string_view, std::string_view> kCausesByCode[] = {
     {"NoSuchKey", "the object does not exist"},
     {"RequestTimeTooSkewed", "the clocks of this machine and the server differ too much"},
     {"SignatureDoesNotMatch", "the secret access key is wrong"},
-    {"SlowDown", "the server limits the rate of requests"},
+    {"SlowDown", "the server is throttling requests"},
 };
 
 std::string_view CauseOfFailure(unsigned status, std::string_view code) {

@@ -139,6 +139,12 @@ void RemoteBlocks::OnRead(const storage::Block& block, Offset next, bool may_rep
   entry.used_at = context_.now();
   if (!entry.first_read_at) entry.first_read_at = entry.used_at;
   entry.is_finished = next == end && !may_repeat;
+  // A reader that may repeat has finished a block when it reads the following one.
+  if (const auto before = entries_.find(block.info().base);
+      may_repeat && before != entries_.end()) {
+    before->second.is_finished = true;
+    if (IsExpired(before->second)) entries_.erase(before);
+  }
   if (next != end) return;
   const size_t window = Find(end) != nullptr
                             ? entry.window

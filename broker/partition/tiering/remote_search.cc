@@ -13,6 +13,7 @@ using storage::RemoteSegment;
 constexpr Duration kEstimateTimeout = Millis(300);
 // Clients repeat a failed search with little or no backoff.
 constexpr Duration kSearchErrorDelay = Millis(500);
+constexpr Duration kSearchFailureShownFor = std::chrono::minutes(1);
 // A search that has timed out may still wait for the store.
 constexpr size_t kRemoteSearchesMax = 256;
 
@@ -53,6 +54,8 @@ auto RemoteSearch::Step(Id id, Offset offset, Next next) {
     if (offset >= context_.log().start_offset() && !absl::IsCancelled(result.status())) {
       context_.remote->Warn(context_.partition.identity.name(), "search remote records",
                             result.status());
+      failing_.Set(1);
+      recovered_.ArmNoLaterThan(context_.now() + kSearchFailureShownFor);
     }
     context_.executor().PostAt(context_.now() + searches_.at(id).error_delay,
                                lifetime_.Guard([this, id] {

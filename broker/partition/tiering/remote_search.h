@@ -20,7 +20,11 @@ class RemoteSearch {
   using Done = RemoteReads::SearchDone;
 
   RemoteSearch(const TierContext& context, RemoteIndex& index, RemoteBlocks& blocks)
-      : context_(context), index_(index), blocks_(blocks) {}
+      : context_(context),
+        index_(index),
+        blocks_(blocks),
+        failing_(context.stats->failing),
+        recovered_(context.executor(), [this] { failing_.Set(0); }) {}
 
   // See RemoteReads.
   void FindBatch(int64_t timestamp_ms, Offset from, Done done);
@@ -58,6 +62,8 @@ class RemoteSearch {
   RemoteBlocks& blocks_;
   Id last_id_ = 0;
   std::map<Id, Search> searches_;
+  GaugePart failing_;
+  Alarm recovered_;
   Lifetime lifetime_;
 };
 

@@ -59,11 +59,29 @@ void SegmentUploader::MeasureLag() {
   }
   lag_bytes_.Set(bytes);
   lag_segments_.Set(count);
-  // On a full disk, the entries that commit uploads and free space could not be written.
-  writer_.SetAwaitingUploads(count > 0 &&
-                             context_.remote->IsDiskLow(context_.partition.shard.pool(),
-                                                        context_.partition.shard.log_env().fs,
-                                                        context_.log().dir()));
+  PauseProducersIfNeeded();
+}
+
+// On a full disk, the entries that commit uploads and free space could not be written.
+void SegmentUploader::PauseProducersIfNeeded() {
+  Shard& shard = context_.partition.shard;
+  is_disk_low_ = context_.remote->IsDiskLow(shard.pool(), shard.log_env().fs, context_.log().dir());
+  const bool is_waiting =
+      is_disk_low_ && IsCopying() && FindNextUpload(context_.log().Segments()) != nullptr;
+  const bool is_recovering = is_disk_low_ && context_.now() < space_freed_at_;
+  if (is_waiting && (task_.has_failed() || is_recovering)) {
+    space_freed_at_ =
+        context_.now() + BoundedMillis(context_.partition.config->file_delete_delay_ms);
+  }
+  writer_.SetAwaitingUploads(is_waiting || is_recovering);
+}
+
+// A disk that is nearly full overrides the copy lag.
+const SegmentInfo* SegmentUploader::FindNextUpload(LocalSegments local) const {
+  const TopicConfig without_lag{};
+  return NextUpload(local, *context_.state(), StableEnd(),
+                    is_disk_low_ ? without_lag : *context_.partition.config,
+                    context_.partition.shard.clock().WallMs());
 }
 
 // The commit of a proposed state causes the next step.
@@ -76,8 +94,7 @@ void SegmentUploader::Step() {
     const Offset limit = AfterLocalDeletion(state, local, step->start).local_start;
     if (limit > state.local_start) return Verify(limit);
   }
-  const SegmentInfo* const next = NextUpload(local, state, StableEnd(), *context_.partition.config,
-                                             context_.partition.shard.clock().WallMs());
+  const SegmentInfo* const next = FindNextUpload(local);
   if (next == nullptr || !Upload(*next)) task_.OnIdle();
 }
 

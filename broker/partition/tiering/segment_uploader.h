@@ -35,6 +35,8 @@ class SegmentUploader {
   bool IsCopying() const;
   Offset StableEnd() const;
   std::optional<RetentionStep> DecideLocalRetention(LocalSegments local) const;
+  void PauseProducersIfNeeded();
+  const storage::SegmentInfo* FindNextUpload(LocalSegments local) const;
   void Step();
   bool Upload(const storage::SegmentInfo& segment);
   void OnUploaded(const absl::StatusOr<storage::RemoteSegment>& segment);
@@ -46,6 +48,8 @@ class SegmentUploader {
   const ProducerKeeper& producers_;
   PartitionWriter& writer_;
   const std::function<bool()> is_store_checked_;
+  bool is_disk_low_ = false;
+  MonoTime space_freed_at_{};  // After an outage, the deleted files stay until then.
   TierTask task_;
   GaugePart lag_bytes_;
   GaugePart lag_segments_;

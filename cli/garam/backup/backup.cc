@@ -248,7 +248,7 @@ absl::StatusOr<int> RestoreFrom(Session& session, const backup::RestoreSource& s
     code = PrintAddedAcls(session, report);
   } else {
     if (tiered != nullptr) {
-      for (const auto& field : ReportLacks(*tiered, WallTimeMs(), meter)) {
+      for (const auto& field : ReportMissing(*tiered, WallTimeMs(), meter)) {
         report.json[field.key()] = field.value();
       }
       code = report.has_skipped_acls ? 1 : 0;

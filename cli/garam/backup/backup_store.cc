@@ -20,7 +20,7 @@
 namespace garam::cli {
 namespace {
 
-using LackCause = backup::LackedOffsets::Cause;
+using MissingCause = backup::MissingOffsets::Cause;
 
 absl::StatusOr<backup::Location> OpenStoreLocation(const std::string& url) {
   storage::StoreTexts environment;
@@ -91,9 +91,9 @@ absl::Status CheckHasMatchingTopic(const backup::StoredCluster& cluster,
                   names.empty() ? "" : ": ", fmt::join(names, ", ")));
 }
 
-const char* NameOfCause(LackCause cause) {
-  if (cause == LackCause::kNotTiered) return "not_tiered";
-  return cause == LackCause::kNotUploaded ? "not_uploaded" : "missing";
+const char* NameOfCause(MissingCause cause) {
+  if (cause == MissingCause::kNotTiered) return "not_tiered";
+  return cause == MissingCause::kNotUploaded ? "not_uploaded" : "missing";
 }
 
 boost::json::array JsonTexts(const std::vector<std::string>& texts) {
@@ -142,25 +142,25 @@ absl::StatusOr<std::optional<backup::StoredCluster>> OpenIfTiered(
   return std::optional(std::move(cluster));
 }
 
-boost::json::object ReportLacks(const backup::StoredCluster& cluster, int64_t now_ms,
-                                backup::Meter& meter) {
-  boost::json::array lacked;
+boost::json::object ReportMissing(const backup::StoredCluster& cluster, int64_t now_ms,
+                                  backup::Meter& meter) {
+  boost::json::array missing;
   std::map<std::string, size_t> untiered;
-  for (const auto& [cause, topic, partition, offsets] : cluster.lacked) {
-    lacked.push_back(boost::json::object{{"topic", topic},
-                                         {"partition", partition},
-                                         {"first_offset", offsets.from},
-                                         {"last_offset", offsets.to - 1},
-                                         {"cause", NameOfCause(cause)}});
-    if (cause == LackCause::kNotTiered) {
+  for (const auto& [cause, topic, partition, offsets] : cluster.missing) {
+    missing.push_back(boost::json::object{{"topic", topic},
+                                          {"partition", partition},
+                                          {"first_offset", offsets.from},
+                                          {"last_offset", offsets.to - 1},
+                                          {"cause", NameOfCause(cause)}});
+    if (cause == MissingCause::kNotTiered) {
       untiered[topic] += static_cast<size_t>(offsets.to - offsets.from);
-    } else if (cause == LackCause::kNotUploaded) {
+    } else if (cause == MissingCause::kNotUploaded) {
       meter.Warn(fmt::format("{}-{} lacks offsets {} to {}, which were not uploaded", topic,
                              partition, offsets.from, offsets.to - 1));
     }
   }
   for (const auto& [topic, count] : untiered) {
-    meter.Warn(fmt::format("topic {} was not tiered, so it lacks the records at its {}", topic,
+    meter.Warn(fmt::format("topic {} was not tiered, so it lacks its {}", topic,
                            Counted(count, "offset")));
   }
   if (cluster.has_stale_ends) {
@@ -175,7 +175,7 @@ boost::json::object ReportLacks(const backup::StoredCluster& cluster, int64_t no
   }
   meter.Warn("each partition ends at its own last upload, so a transaction may be incomplete");
   return {{"snapshot_ms", cluster.snapshot_ms},
-          {"lacked", std::move(lacked)},
+          {"missing", std::move(missing)},
           {"unknown_topic_ids", JsonTexts(cluster.unknown_topics)},
           {"faults", JsonTexts(cluster.faults)}};
 }

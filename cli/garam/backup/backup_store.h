@@ -30,8 +30,8 @@ absl::StatusOr<std::optional<backup::StoredCluster>> OpenIfTiered(
     backup::Meter& meter);
 
 // Warns of everything that a restore from `cluster` lacks, and returns the same as JSON fields.
-boost::json::object ReportLacks(const backup::StoredCluster& cluster, int64_t now_ms,
-                                backup::Meter& meter);
+boost::json::object ReportMissing(const backup::StoredCluster& cluster, int64_t now_ms,
+                                  backup::Meter& meter);
 
 // Fails if the store had, or should have had, selected records that were not restored.
 absl::Status CheckAllRestored(const backup::StoredCluster& cluster,

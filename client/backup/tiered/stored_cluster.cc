@@ -6,12 +6,14 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <span>
 #include <utility>
 
 #include "client/backup/plan.h"
 #include "client/backup/tiered/segment_reader.h"
 #include "client/backup/tiered/snapshots.h"
 #include "client/backup/tiered/store_listing.h"
+#include "common/crc32c.h"
 #include "common/status.h"
 
 namespace garam::backup {
@@ -64,11 +66,7 @@ class StoredTopicPlanner {
 
   absl::Status Plan(size_t index, ListedTopic listed) {
     Topic& topic = cluster_.source.manifest.topics[index];
-    // The objects that remain after tiering was disabled are being deleted.
-    if (!HasTrueConfig(topic, kTieringConfig) &&
-        HasTrueConfig(topic, "remote.log.delete.on.disable")) {
-      listed.clear();
-    }
+    const size_t earlier = cluster_.missing.size();
     // Partitions may have been added since the snapshot.
     if (!listed.empty() && listed.rbegin()->first >= std::ssize(topic.partitions)) {
       topic.partitions.resize(static_cast<size_t>(listed.rbegin()->first) + 1);
@@ -77,28 +75,37 @@ class StoredTopicPlanner {
       planned_.push_back({index, i, fmt::format("{}{}/{}/", prefix_, topic.id.ToString(), i)});
       RETURN_IF_ERROR(PlanPartition(topic, listed[i], planned_.back()));
     }
+    // A continued restore could not fill the offsets that an earlier run has left empty.
+    for (const MissingOffsets& each : std::span(cluster_.missing).subspan(earlier)) {
+      if (each.cause != Cause::kMissing) continue;
+      topic.missing_checksum =
+          Crc32c(fmt::format("{}:{}-{}", each.partition, each.offsets.from, each.offsets.to),
+                 topic.missing_checksum);
+    }
     return absl::OkStatus();
   }
 
   std::vector<StoredPartition> TakePlanned() { return std::move(planned_); }
 
  private:
-  using Cause = LackedOffsets::Cause;
+  using Cause = MissingOffsets::Cause;
 
   // It replaces the snapshot's offsets with those that will be restored.
   absl::Status PlanPartition(Topic& topic, const ListedPartition& listed, StoredPartition& stored) {
     Partition& partition = topic.partitions[static_cast<size_t>(stored.partition)];
-    const std::optional<storage::StartMarker> marker = MarkerOf(topic, listed, stored);
+    std::optional<storage::StartMarker> marker = MarkerOf(topic, listed, stored);
     int64_t listed_end = 0;
     if (marker) {
+      // The marker may lag, and disabling raises the log start offset without one.
+      marker->start = std::max(marker->start, Offset(partition.start_offset));
       stored.start_offset = marker->start.value();
       ASSIGN_OR_RETURN(listed_end, ChooseSegments(topic, listed, *marker, stored));
     }
     const int64_t from = std::max(listed_end, partition.start_offset);
     AddMissing(topic, stored, {from, partition.uploaded_end});
     const bool is_tiered = marker || HasTrueConfig(topic, kTieringConfig);
-    AddLacked(is_tiered ? Cause::kNotUploaded : Cause::kNotTiered, topic, stored,
-              {std::max(from, partition.uploaded_end), partition.end.offset});
+    AddOffsets(is_tiered ? Cause::kNotUploaded : Cause::kNotTiered, topic, stored,
+               {std::max(from, partition.uploaded_end), partition.end.offset});
     partition.start_offset = stored.start_offset;
     partition.end = {stored.start_offset};
     for (const storage::RemoteSegment& segment : stored.segments) {
@@ -139,7 +146,7 @@ class StoredTopicPlanner {
         continue;
       }
       const OffsetRange offsets{std::max(segment.base, marker.start).value(), segment.end.value()};
-      AddLacked(Cause::kMissing, topic, stored, offsets);
+      AddOffsets(Cause::kMissing, topic, stored, offsets);
       cluster_.faults.push_back(
           fmt::format("{}-{}: the object {}/{}{} with offsets {} to {} has {} bytes instead of {}",
                       topic.name, stored.partition, store_.name(), stored.prefix, NameOf(segment),
@@ -151,7 +158,7 @@ class StoredTopicPlanner {
   // A key begins with its segment's end offset.
   void AddMissing(const Topic& topic, const StoredPartition& stored, OffsetRange offsets) {
     if (offsets.from >= offsets.to) return;
-    AddLacked(Cause::kMissing, topic, stored, offsets);
+    AddOffsets(Cause::kMissing, topic, stored, offsets);
     cluster_.faults.push_back(
         fmt::format("{}-{}: the objects with offsets {} to {} are missing; the last was "
                     "{}/{}{:020}-*.log",
@@ -159,10 +166,10 @@ class StoredTopicPlanner {
                     stored.prefix, offsets.to));
   }
 
-  void AddLacked(Cause cause, const Topic& topic, const StoredPartition& stored,
-                 OffsetRange offsets) {
+  void AddOffsets(Cause cause, const Topic& topic, const StoredPartition& stored,
+                  OffsetRange offsets) {
     if (offsets.from >= offsets.to) return;
-    cluster_.lacked.push_back({cause, topic.name, stored.partition, offsets});
+    cluster_.missing.push_back({cause, topic.name, stored.partition, offsets});
   }
 
   storage::ObjectStore& store_;

@@ -17,7 +17,7 @@
 namespace garam::backup {
 
 // Offsets that the cluster had and that a restore lacks.
-struct LackedOffsets {
+struct MissingOffsets {
   enum class Cause { kNotTiered, kNotUploaded, kMissing };
 
   Cause cause = Cause::kMissing;
@@ -30,8 +30,8 @@ struct StoredCluster {
   // The selected topics of its manifest have the offsets that can be restored.
   RestoreSource source{};
   int64_t snapshot_ms = 0;      // When the snapshot was last current; 0 if there is none.
-  bool has_stale_ends = false;  // The logs may have been longer than `lacked` shows.
-  std::vector<LackedOffsets> lacked{};
+  bool has_stale_ends = false;  // The logs may have been longer than `missing` shows.
+  std::vector<MissingOffsets> missing{};
   // A sentence for each missing or damaged object, which names it.
   std::vector<std::string> faults{};
   // The IDs of the topics that have records in the store, and are neither in the snapshot nor among

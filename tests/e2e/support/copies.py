@@ -129,9 +129,10 @@ def assert_same(source, destination, topic):
         assert offsets_of(destination, topic, partition) == offsets_of(source, topic, partition)
 
 
-def commit(cluster, group, topic, offset, metadata=None):
+def commit(cluster, group, topic, offset, metadata=None, **extra):
     consumer = consumer_of(cluster, group)
-    extra = {} if metadata is None else {"metadata": metadata}
+    if metadata is not None:
+        extra["metadata"] = metadata
     consumer.commit(offsets=[confluent_kafka.TopicPartition(topic, 0, offset, **extra)], asynchronous=False)
     consumer.close()
 

@@ -136,7 +136,7 @@ def test_a_cluster_is_restored_after_all_brokers_are_wiped(make_cluster, s3):
     output = garam(cluster, "restore", URL, "--acls")
     for text in ("Restored 3 topics and the offsets of 2 groups", "Added 1 ACL", "the snapshot is from 20",
                  "payments-0 lacks offsets 12 to 16, which were not uploaded", "a transaction may be incomplete",
-                 "topic plain was not tiered, so it lacks the records at its 7 offsets"):
+                 "topic plain was not tiered, so it lacks its 7 offsets"):
         assert text in output
     assert "orders-" not in output
     for topic, records in expected.items():
@@ -157,7 +157,7 @@ def test_a_cluster_is_restored_after_all_brokers_are_wiped(make_cluster, s3):
     assert "has the objects of 2 clusters" in output and old_id in output
     result = json.loads(printed(cluster, "restore", f"{URL}/{old_id}", "-t", "payments", "--rename", "payments=again",
                                 "--json"))
-    assert result["lacked"] == [
+    assert result["missing"] == [
         {"topic": "payments", "partition": 0, "first_offset": 12, "last_offset": 16, "cause": "not_uploaded"}]
     assert copies.read(cluster, "again") == expected["payments"]
 
@@ -199,8 +199,12 @@ def test_missing_and_damaged_objects_are_named_and_a_restore_continues(make_clus
     assert copies.read(destination, "copy") == records
     assert copies.own_configs(destination, "copy") == {"file.delete.delay.ms": "0"}
 
-    s3.corrupt(segments[1], 50)
-    assert f"{segments[1]} is damaged" in restore("rest", "--allow-incomplete")
+    intact = s3.drop(segments[1])
+    s3.corrupt(segments[-1], 50)
+    assert f"{segments[-1]} is damaged" in restore("gap", "--allow-incomplete")
+    s3.corrupt(segments[-1], 50)
+    s3.objects[segments[1]] = intact
+    assert "the missing objects of topic gap have changed" in restore("gap")
     s3.drop(segments[1])
     assert "the restore is incomplete" in restore("rest", "--allow-incomplete")
     assert copies.read(destination, "rest") == [each for each in records if each[1] not in offsets_in(segments[1])]
@@ -215,14 +219,17 @@ def test_a_directory_store_is_restored_with_topics_that_are_newer_than_the_snaps
     copies.write_compacted(source, "old")
     garam(source, "config", "set", "--topic", "old", "cleanup.policy=delete", *map("=".join, TIERED.items()))
     await_only_remote(source, "old")
+    source.create_topic("late", 1, configs={"remote.log.delete.on.disable": "true"})
     await_snapshot(lambda: map(str, root.glob("*/cluster/[0-9]*")))
     (snapshots,) = root.glob("*/cluster")
     assert source[1].terminate() == 0
     kept = {path: path.read_bytes() for path in snapshots.glob("*.jsonl")}
     source.start()
     source.create_topic("new", 1, configs=TIERED)
-    write_segments(source, "new", 1)
-    expected = {topic: copies.read(source, topic) for topic in ("old", "new")}
+    garam(source, "config", "set", "--topic", "late", *map("=".join, TIERED.items()))
+    for topic in "new", "late":
+        write_segments(source, topic, 1)
+    expected = {topic: copies.read(source, topic) for topic in ("old", "new", "late")}
     source.kill_all()
     for path in snapshots.iterdir():
         path.unlink()
@@ -230,7 +237,7 @@ def test_a_directory_store_is_restored_with_topics_that_are_newer_than_the_snaps
         path.write_bytes(contents)
 
     output = garam(destination, "restore", root, code=1)
-    assert "Restored 1 topic" in output and "lacks 1 topic that the snapshot does not name" in output
+    assert "Restored 2 topics" in output and "lacks 1 topic that the snapshot does not name" in output
     options = output.split("restore it with ")[1].splitlines()[0].replace("NAME", "new").split()
     garam(destination, "restore", snapshots.parent, *options)
     assert {topic: copies.read(destination, topic) for topic in expected} == expected
@@ -265,6 +272,20 @@ def test_records_that_an_unclean_election_has_lost_are_not_restored(make_cluster
 def test_an_offline_partition_does_not_end_the_snapshots(make_cluster, s3):
     cluster = make_cluster(3, settings_of(s3)).start()
     cluster.create_topic("orders", 3, 1, TIERED)
+    # The group's offset is from before an unclean election, and only the partition's leader can check it.
+    two_replicas.create(cluster, "jobs", [3, 1], unclean_leader_election_enable="true")
+    copies.commit(cluster, "workers", "jobs", 1, leader_epoch=1)
+    cluster[1].kill()
+    two_replicas.produce(cluster, "jobs", "lost")
+    cluster[3].kill()
+    cluster[1].start()
+    two_replicas.wait_leader(cluster, "jobs", 1)
+    cluster[3].start()
+    cluster.wait_ready()
+    with cluster[1].connect() as connection:
+        connection.call("AlterPartitionReassignments", 0, timeout_ms=5000,
+                        topics=[{"name": "jobs", "partitions": [{"partition_index": 0, "replicas": [1]}]}])
+    eventually(lambda: list(cluster.replicas("jobs")[0]) == [1], 60, "the reassignment")
     await_snapshot(s3.keys)
     cluster[1].kill()
     eventually(lambda: newest_snapshot(s3)["topics"][0].get("stale"), 120, "a snapshot with an offline partition", 0.2)

@@ -56,6 +56,13 @@ class TieredClusterTest : public ::testing::Test {
     };
   }
   void FailAll() { Fail({Call::kPut, Call::kGet, Call::kList, Call::kDelete}); }
+  void LeaveLittleSpace() {
+    constexpr int64_t kLarge = int64_t{1} << 30;
+    storage::FakeFileSystem& files = cluster_.files(LeaderId());
+    files.SetQuota(kLarge);
+    const int64_t used = kLarge - files.SpaceOf("/")->usable_bytes;
+    files.SetQuota(used + used / 10);
+  }
   void Heal() { bucket_.fault = nullptr; }
 
   std::shared_ptr<DataPartition> On(NodeId node, const std::string& topic = "t") {

@@ -293,6 +293,20 @@ TEST_F(TieredClusterTest, ABlockStaysForAReaderThatRepeatsOrReturnsLate) {
   }
 }
 
+TEST_F(TieredClusterTest, AReaderThatMayRepeatReleasesTheBlocksBehindIt) {
+  settings_.cache_bytes = 2000;
+  Start();
+  Write(60);
+  AwaitLocalStart(48);
+  const MonoTime began = cluster_.clock().Mono();
+  for (int64_t from = 0; from < 48; ++from) {
+    FetchItem item = ItemOn(LeaderId(), from);
+    item.spec.may_repeat = true;
+    ASSERT_FALSE(FetchOn(LeaderId(), {item}, 10'000).front()->batches.empty());
+  }
+  EXPECT_LT(cluster_.clock().Mono() - began, Millis(1000));
+}
+
 TEST_F(TieredClusterTest, TheLagCountsNoRemoteMarkerAndUsesTheAppendTime) {
   Start({{"local.retention.ms", "1000"}});
   const int64_t appended_ms = cluster_.clock().WallMs();

@@ -72,11 +72,7 @@ TEST_F(TieredFailuresTest, ProducersPauseBeforeAnOutageFillsTheDisk) {
   Start();
   FailAll();
   Write(20);
-  constexpr int64_t kLarge = int64_t{1} << 30;
-  storage::FakeFileSystem& files = cluster_.files(LeaderId());
-  files.SetQuota(kLarge);
-  const int64_t used = kLarge - files.SpaceOf("/")->usable_bytes;
-  files.SetQuota(used + used / 10);
+  LeaveLittleSpace();
   RunFor(2000);
   const auto produce = [this] {
     return Await<absl::StatusOr<ProduceResult>>([&](auto done) {
@@ -86,9 +82,20 @@ TEST_F(TieredFailuresTest, ProducersPauseBeforeAnOutageFillsTheDisk) {
   };
   EXPECT_THAT(std::string(produce().status().message()),
               ::testing::HasSubstr("wait for their upload"));
-  files.SetQuota(std::nullopt);
+  cluster_.files(LeaderId()).SetQuota(std::nullopt);
   RunFor(1000);
   EXPECT_THAT(produce(), IsOk());
+}
+
+TEST_F(TieredFailuresTest, ANearlyFullDiskOverridesTheCopyLag) {
+  Start({{"remote.copy.lag.ms", "3600000"},
+         {"remote.copy.lag.bytes", "1000000"},
+         {"local.retention.bytes", "-2"}});
+  Write(20);
+  RunFor(1000);
+  EXPECT_TRUE(Segments().empty());
+  LeaveLittleSpace();
+  EXPECT_TRUE(cluster_.RunUntil([&] { return !Segments().empty(); }));
 }
 
 TEST_F(TieredFailuresTest, DisablingDoesNotWaitForListings) {

@@ -59,6 +59,13 @@ TEST(PlanConfigChangesTest, SetsAnInheritedValueOnlyWhereTheDefaultsDiffer) {
       IsEmpty());
 }
 
+TEST(PlanConfigChangesTest, ATieredTopicDoesNotInheritCompaction) {
+  Topic topic = TopicOf("t", 1);
+  const Configs own = {{"remote.storage.enable", "true"}};
+  KeepPortableConfigs(own, {{"cleanup.policy", "compact"}}, topic);
+  EXPECT_THAT(PlanConfigChanges(topic, {}, own, {{"cleanup.policy", "delete"}}), IsEmpty());
+}
+
 TEST(RenameTopicsTest, CanSwapNamesButNotMergeTopics) {
   const auto rename = [](const std::map<std::string, std::string>& renames) {
     std::vector<Topic> topics = {TopicOf("a", 1), TopicOf("b", 2), TopicOf("a@1", 3)};
