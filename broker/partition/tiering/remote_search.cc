@@ -55,6 +55,7 @@ auto RemoteSearch::Step(Id id, Offset offset, Next next) {
       context_.remote->Warn(context_.partition.identity.name(), "search remote records",
                             result.status());
       failing_.Set(1);
+      recovered_.Cancel();
       recovered_.ArmNoLaterThan(context_.now() + kSearchFailureShownFor);
     }
     context_.executor().PostAt(context_.now() + searches_.at(id).error_delay,
