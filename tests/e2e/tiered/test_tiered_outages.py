@@ -67,7 +67,8 @@ def test_producers_continue_and_consumers_keep_their_position(alone, store, faul
     consumer.close()
     tiering.await_local_start(alone, TOPIC, 80)
     eventually(lambda: metric(alone, "garam_remote_failing_operations") == 0, 60, "no failing operations")
-    eventually(lambda: metric(alone, "kafka_server_brokertopicmetrics_remotelogsizebytes") // 1e6 == 10, what="the size")
+    eventually(lambda: metric(alone, "kafka_server_brokertopicmetrics_remotelogsizebytes") // 1e6 == 10,
+               what="the size")
 
 
 def test_a_damaged_object_is_named_and_served_once_it_is_repaired(alone, store):

@@ -77,8 +77,8 @@ def test_an_existing_topic_is_tiered_and_read_by_two_clients(healthy):
     tiering.write(healthy, "existing", range(80), timestamp_of=lambda number: began + 10 * number)
     alter(healthy, "existing", remote_storage_enable="true", local_retention_ms=1)
     tiering.await_local_start(healthy, "existing", 80)
-    for broker in healthy.running():
-        eventually(lambda: len(list(broker.data.glob("existing-0.*/*.log*"))) == 1, what="free disks")
+    eventually(lambda: all(len(list(broker.data.glob("existing-0.*/*.log*"))) == 1 for broker in healthy.running()),
+               what="free disks")
     assert tiering.read(healthy, "existing", 80) == list(range(80))
     consumer = kafka.KafkaConsumer(bootstrap_servers=healthy.bootstrap(), consumer_timeout_ms=60_000)
     partition = kafka.TopicPartition("existing", 0)

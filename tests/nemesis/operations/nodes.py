@@ -7,7 +7,6 @@ from collections.abc import Iterator
 from operations import batches
 from operations.sequence import CONTROLLERS, Layout
 from support.cluster import Broker
-from tools.cluster import wire
 from tools.cluster.ports import HOST, free_ports
 
 CLUSTER_ID = "AAECAwQFBgcICQoLDA0ODw"
@@ -56,7 +55,8 @@ class Node(Broker):
             with contextlib.suppress(FileNotFoundError):  # Compacted or moved meanwhile.
                 segments.append(segment.read_bytes())
         segments = [*self._objects_before(segments[0]), *segments] if segments else []
-        return {value for _, value in batches.committed(batch for data in segments for batch in batches.in_segment(data))}
+        stored = (batch for data in segments for batch in batches.in_segment(data))
+        return {value for _, value in batches.committed(stored)}
 
     def _objects_before(self, first_segment: bytes) -> Iterator[bytes]:
         """docs/disk-format.md#objects has the fields of a name."""
