@@ -289,7 +289,7 @@ def test_an_offline_partition_does_not_end_the_snapshots(make_cluster, s3):
     await_snapshot(s3.keys)
     cluster[1].kill()
     eventually(lambda: newest_snapshot(s3)["topics"][0].get("stale"), 120, "a snapshot with an offline partition", 0.2)
-    assert "the logs may lack more offsets" in garam(cluster, "restore", URL, "--rename", "orders=copy")
+    assert "the logs may lack more offsets" in garam(cluster, "restore", URL, "-t", "orders", "--rename=orders=copy")
 
 
 def test_an_authorizer_without_super_users_gives_a_warning_and_no_partial_snapshot(make_cluster, s3):
