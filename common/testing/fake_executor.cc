@@ -49,9 +49,12 @@ void FakeExecutor::RunFor(Duration step) {
   clock_.Advance(end - clock_.Mono());
 }
 
+// The destructor of a task may post another one.
 void FakeExecutor::Drop() {
-  posted_.clear();
-  timers_.clear();
+  while (!posted_.empty() || !timers_.empty()) {
+    const auto posted = std::exchange(posted_, {});
+    const auto timers = std::exchange(timers_, {});
+  }
 }
 
 bool FakeBlockingPool::RunOne(size_t position) {
