@@ -50,6 +50,8 @@ struct TierState {
   int64_t end_position = 0;
   // No segment below `local_start` has a later retention time; -1 if there is no such segment.
   int64_t remote_time_ms = -1;
+  // The term of the last upload, or 0. The store has a start marker of this term or a later one.
+  Term upload_term{};
   TermRows epochs{};  // The leader epochs of the records in [start, end).
 
   friend bool operator==(const TierState&, const TierState&) = default;

@@ -45,10 +45,20 @@ std::optional<RemoteSegment> ParseSegmentName(std::string_view name);
 // The names that are greater than this one are those of the segments that end above `offset`.
 std::string NameAfter(Offset offset);
 
-// An empty object that publishes a committed log start offset. The greatest one is in effect.
+// The first generation that the leader of `term` can begin. A partition whose state was lost
+// therefore gets a new generation.
+inline int64_t FirstGenerationOf(Term term) { return int64_t{term.value()} * 1000; }
+
+// An empty object that publishes a committed log start offset. The greatest one is in effect. The
+// term is compared first, because an unclean election can return to a lower generation.
 struct StartMarker {
+  // Whether generation `other` began after this marker was stored.
+  bool Precedes(int64_t other) const {
+    return other > generation && other >= FirstGenerationOf(term);
+  }
+
+  Term term{};  // The term of the leader that has stored it.
   int64_t generation = 0;
-  Term term{};  // Of the leader that has stored it.
   Offset start{};
 
   friend auto operator<=>(const StartMarker&, const StartMarker&) = default;

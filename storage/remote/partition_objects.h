@@ -41,7 +41,6 @@ class PartitionObjects {
   // size is wrong.
   absl::StatusOr<std::vector<RemoteSegment>> ListSegments(const TierState& state, Offset offset,
                                                           size_t page_keys) const;
-  // In ascending order.
   absl::StatusOr<std::vector<StartMarker>> ListMarkers() const;
 
   absl::StatusOr<Trailer> GetTrailer(const RemoteSegment& segment) const;

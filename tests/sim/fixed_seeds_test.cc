@@ -74,6 +74,10 @@ TEST(FixedSeedsTest, PastBugsStayFixed) {
       {71, "tiered-unclean",
        "an abandoned leader deleted objects, and the log start offset stayed"},
       {459, "tiered-unclean", "an upload took a footer that was not written yet for damage"},
+      {100186, "tiered-unclean",
+       "a store that had lost its only segment was taken for a wrong one"},
+      {100996, "tiered-unclean",
+       "the marker of a lost history's higher generation stayed in effect"},
   };
   for (const Case& regression : kRegressions) {
     Options options = *Options::Draw(regression.seed, regression.profile);

@@ -59,11 +59,9 @@ void RemoteCleaner::Survey() {
       [state = context_.state()](
           const PartitionObjects& objects) -> absl::StatusOr<std::vector<StartMarker>> {
         ASSIGN_OR_RETURN(std::vector<StartMarker> markers, objects.ListMarkers());
-        std::erase_if(markers,
-                      [&](const auto& one) { return one.generation != state->generation; });
-        // A marker alone proves nothing: an earlier term may have stored it in the wrong store.
-        const auto is_ahead = [&](const StartMarker& one) { return one.start > state->start; };
-        if (state->start == state->end || std::ranges::any_of(markers, is_ahead)) return markers;
+        // A leader from before the last upload may have stored its marker in the wrong store.
+        const auto is_recent = [&](const auto& one) { return one.term >= state->upload_term; };
+        if (state->start == state->end || std::ranges::any_of(markers, is_recent)) return markers;
         ASSIGN_OR_RETURN(const auto listed, objects.ListSegments(*state, state->start, 1));
         if (!listed.empty()) return markers;
         return storage::StoreError(absl::StrCat(objects.location(),
@@ -97,7 +95,7 @@ absl::Status RemoteCleaner::OnSurveyed(const std::vector<StartMarker>& markers) 
 }
 
 void RemoteCleaner::Publish() {
-  const StartMarker marker{context_.state()->generation, context_.partition.replica.core().term(),
+  const StartMarker marker{context_.partition.replica.core().term(), context_.state()->generation,
                            context_.state()->start};
   task_.Begin();
   context_.Run(
@@ -126,7 +124,7 @@ void RemoteCleaner::PlanSweep() {
 // A leader that has been replaced must not delete the objects of its successors.
 void RemoteCleaner::ListGarbage() {
   const Term term = context_.partition.replica.core().term();
-  const StartMarker kept{context_.state()->generation, term, sweep_->below};
+  const StartMarker kept{term, context_.state()->generation, sweep_->below};
   task_.Begin();
   context_.Run(
       RemoteStorage::Lane::kRead, lifetime_,
@@ -136,7 +134,7 @@ void RemoteCleaner::ListGarbage() {
             Offset(0), kGarbagePageKeys,
             [&](const storage::RemoteSegment& segment, int64_t size, bool /*is_page_end*/) {
               if (segment.end > kept.start) return false;
-              if (segment.generation <= kept.generation && segment.epoch <= kept.term) {
+              if (!kept.Precedes(segment.generation) && segment.epoch <= kept.term) {
                 found.push_back({NameOf(segment), size});
               }
               return found.size() < kGarbagePageKeys;
@@ -145,8 +143,7 @@ void RemoteCleaner::ListGarbage() {
         ASSIGN_OR_RETURN(const std::vector<StartMarker> markers, objects.ListMarkers());
         for (const StartMarker& marker : markers) {
           // The next survey needs a marker with a higher offset.
-          const bool is_ahead = marker.generation == kept.generation && marker.start > kept.start;
-          if (marker < kept && !is_ahead) found.push_back({NameOf(marker), 0});
+          if (marker < kept && marker.start <= kept.start) found.push_back({NameOf(marker), 0});
         }
         return found;
       },

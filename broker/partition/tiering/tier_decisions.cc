@@ -13,9 +13,6 @@ namespace {
 using storage::SegmentInfo;
 using storage::TierState;
 
-// A partition whose state was lost gets a higher generation because its term is higher.
-constexpr int64_t kGenerationsPerTerm = 1000;
-
 int64_t RetentionTimeOf(const SegmentInfo& segment) {
   return segment.max_timestamp_ms >= 0 ? segment.max_timestamp_ms : segment.modified_ms;
 }
@@ -45,7 +42,7 @@ RetentionLimits LocalRetentionOf(const TopicConfig& config) {
 TierState EnabledState(const TierState* previous, uint64_t store_id, Term term, Offset start) {
   TierState state{.mode = TierState::Mode::kOn,
                   .store_id = store_id,
-                  .generation = term.value() * kGenerationsPerTerm};
+                  .generation = storage::FirstGenerationOf(term)};
   if (previous != nullptr) state.generation = std::max(state.generation, previous->generation + 1);
   if (Mutated(Mutation::kGenerationReused)) state.generation = 0;
   state.AdvanceStart(start);
@@ -85,6 +82,7 @@ std::optional<TierState> AfterUpload(TierState state, const storage::RemoteSegme
   }
   state.end = segment.end;
   state.end_position = segment.end_position();
+  state.upload_term = rows.back().term;
   return state;
 }
 

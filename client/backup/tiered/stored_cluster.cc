@@ -120,7 +120,7 @@ class StoredTopicPlanner {
     if (listed.segments.empty() || !HasTrueConfig(topic, kTieringConfig)) return listed.marker;
     const int64_t generation =
         std::ranges::max(listed.segments, {}, &storage::RemoteSegment::generation).generation;
-    if (listed.marker && listed.marker->generation >= generation) return listed.marker;
+    if (listed.marker && !listed.marker->Precedes(generation)) return listed.marker;
     cluster_.faults.push_back(fmt::format(
         "{}-{}: the object {}/{}{}{:020}-* with the log start offset is missing", topic.name,
         stored.partition, store_.name(), stored.prefix, storage::kStartMarkerPrefix, generation));

@@ -263,6 +263,12 @@ def test_records_that_an_unclean_election_has_lost_are_not_restored(make_cluster
     cluster[2].start()
     two_replicas.wait_leader(cluster, "jobs", 2)
     upload("new-1", "new-2")
+    # The lost history has also enabled tiering again, which began a higher generation.
+    lost = next(key for key in segments_of(s3) if b"lost-1" in s3.objects[key])
+    prefix, name = lost.rsplit("/", 1)
+    end, base, epoch, generation, rest = name.split("-", 4)
+    s3.objects[f"{prefix}/{end}-{base}-{epoch}-{int(generation) + 1}-{rest}"] = s3.objects[lost]
+    s3.objects[f"{prefix}/start-{int(generation) + 1:020}-{int(epoch):010}-{0:020}"] = b""
     await_snapshot(s3.keys)
     garam(cluster, "restore", URL, "--rename", "jobs=copy", "--replicas", 1, "--config", "remote.storage.enable=false")
     assert two_replicas.stored(cluster, "copy") == ["kept-1", "new-1", "new-2"]

@@ -55,7 +55,26 @@ TEST_F(TieredFailuresTest, NothingIsUploadedToAStoreThatLacksTheEarlierObjects) 
   ExpectRecords(0, 40);
 }
 
-TEST_F(TieredFailuresTest, AStoreWithOnlyAMarkerIsWrongEvenIfAllRecordsAreLocal) {
+TEST_F(TieredFailuresTest, AStoreWithOnlyAMarkerFromBeforeTheUploadsIsWrong) {
+  Start({{"local.retention.bytes", "-2"}});
+  ASSERT_TRUE(cluster_.RunUntil([&] { return !bucket_.objects.empty(); }));
+  const NodeId first = LeaderId();
+  cluster_.Kill(first);
+  const auto wrong_store = std::exchange(bucket_.objects, {});
+  Write(20);
+  cluster_.Start(first);
+  RunFor(1000);
+  ASSERT_FALSE(Segments().empty());
+  cluster_.Kill(LeaderId());
+  bucket_.objects = wrong_store;
+  Alter({{"local.retention.bytes", "2000"}});
+  Write(20);
+  RunFor(2000);
+  EXPECT_EQ(bucket_.objects, wrong_store);
+  EXPECT_EQ(LocalStart(LeaderId()), 0);
+}
+
+TEST_F(TieredFailuresTest, ANewLeaderUploadsAgainToAStoreThatHasLostAllSegments) {
   Start({{"local.retention.bytes", "-2"}});
   Write(20);
   RunFor(1000);
@@ -63,9 +82,8 @@ TEST_F(TieredFailuresTest, AStoreWithOnlyAMarkerIsWrongEvenIfAllRecordsAreLocal)
   for (const auto& [segment, key] : Segments()) bucket_.objects.erase(key);
   Alter({{"local.retention.bytes", "2000"}});
   Write(20);
-  RunFor(2000);
-  EXPECT_TRUE(Segments().empty());
-  EXPECT_EQ(LocalStart(LeaderId()), 0);
+  AwaitLocalStart(28);
+  ExpectRecords(0, 40);
 }
 
 TEST_F(TieredFailuresTest, ProducersPauseBeforeAnOutageFillsTheDisk) {
@@ -271,7 +289,7 @@ TEST_F(TieredFailuresTest, ALeaderAdoptsTheLaterDeletionsOfAnAbandonedHistory) {
   Write(30);
   AwaitLocalStart(46);
   const auto [first, key] = *Segments().begin();
-  const storage::StartMarker marker{first.generation, first.epoch, Offset(50)};
+  const storage::StartMarker marker{first.epoch, first.generation, Offset(50)};
   bucket_.objects[key.substr(0, key.rfind('/') + 1) + NameOf(marker)] = "";
   bucket_.objects.erase(key);
   RunFor(5000);  // The repeated sweep must keep the marker.
@@ -335,6 +353,23 @@ TEST_F(TieredFailuresTest, AnUncleanLeaderIgnoresTheLostObjectsAndAdoptsTheDelet
   ASSERT_TRUE(cluster_.RunUntil([&] { return LocalStart(survivor) >= 60; }));
   EXPECT_GE(Segments().size(), kept + 8);
   ExpectRecords(30, 70);
+}
+
+TEST_F(TieredFailuresTest, TheHigherGenerationOfALostHistoryIsAdoptedAndDeleted) {
+  Start();
+  Write(30);
+  AwaitLocalStart(20);
+  storage::RemoteSegment lost = Segments().rbegin()->first;
+  const std::string key = Segments().at(lost);
+  ++lost.generation;
+  const std::string prefix = key.substr(0, key.rfind('/') + 1);
+  bucket_.objects[prefix + NameOf(lost)] = bucket_.objects.at(key);
+  bucket_.objects[prefix + NameOf(storage::StartMarker{lost.epoch, lost.generation, Offset(10)})];
+  cluster_.Kill(LeaderId());
+  LeaderId();
+  ASSERT_TRUE(cluster_.RunUntil([&] { return LogStart() == 10; }));
+  ASSERT_TRUE(cluster_.DeleteRecords("t", Offset(30)));
+  EXPECT_TRUE(cluster_.RunUntil([&] { return bucket_.objects.size() == 1; }));
 }
 
 }  // namespace

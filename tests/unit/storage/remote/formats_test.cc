@@ -27,6 +27,7 @@ TierState SampleState() {
           Offset(40),
           7000,
           99,
+          Term(4),
           TermRows({{Term(3), LogIndex(1), Offset(0)}, {Term(5), LogIndex(30), Offset(25)}})};
 }
 
@@ -43,11 +44,14 @@ TEST(ObjectKeysTest, ANameDescribesItsSegment) {
   EXPECT_EQ(ParseSegmentName(NameOf(SampleSegment(120, 120))), std::nullopt);
 }
 
-TEST(ObjectKeysTest, MarkersSortByGenerationTermAndOffset) {
-  const StartMarker marker{2000, Term(3), Offset(100)};
+TEST(ObjectKeysTest, TheMarkerOfTheLatestTermIsInEffect) {
+  const StartMarker marker{Term(3), 2000, Offset(100)};
   EXPECT_EQ(NameOf(marker), "start-00000000000000002000-0000000003-00000000000000000100");
   EXPECT_EQ(ParseMarkerName(NameOf(marker)), marker);
-  EXPECT_LT(NameOf(marker), NameOf(StartMarker{2000, Term(10), Offset(9)}));
+  EXPECT_LT(marker, (StartMarker{Term(10), 1000, Offset(9)}));
+  EXPECT_FALSE(marker.Precedes(2000));
+  EXPECT_FALSE(marker.Precedes(2001)) << "a lost history began it in term 2";
+  EXPECT_TRUE(marker.Precedes(3000));
   EXPECT_EQ(ParseMarkerName("start-1-2-3"), std::nullopt);
 }
 
@@ -65,6 +69,7 @@ TEST(TierStateTest, ThePayloadBeginsWithTheLocalLogStart) {
             "0000000000000028"
             "0000000000001b58"
             "0000000000000063"
+            "00000004"
             "00000003"
             "0000000000000001"
             "0000000000000000"
