@@ -197,7 +197,8 @@ TEST_F(S3StoreTest, ASilentServerTimesOut) {
 
 TEST_F(S3StoreTest, ATricklingServerTimesOut) {
   server_.Add({{.bytes = "HTTP/1.1 200 X\r\nContent-Length: 999999\r\n\r\n", .trickles = true}});
-  http_client::Client client({.host = "127.0.0.1", .port = server_.port(), .authority = "h"});
+  http_client::Client client(
+      {.host = ScriptedServer::kHost, .port = server_.port(), .authority = "h"});
   EXPECT_TRUE(absl::IsDeadlineExceeded(client.Send({.timeout = Millis(200)}).status()));
 }
 
@@ -225,7 +226,7 @@ TEST_F(S3StoreTest, TlsChecksTheAuthorityAndTheHost) {
         .value()
         ->current();
   };
-  ScriptedServer server(context_for("127.0.0.1"));
+  ScriptedServer server(context_for(ScriptedServer::kHost));
   ScriptedServer other(context_for("other.invalid"));
   settings_["s3.endpoint.url"] = server.url();
   Open();

@@ -1,6 +1,7 @@
 // An HTTP server on loopback that gives prepared responses in order, on one connection at a time.
 #pragma once
 
+#include <arpa/inet.h>
 #include <fmt/format.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
@@ -37,11 +38,14 @@ inline ScriptedReply HttpReply(int status, std::string_view body = "",
 
 class ScriptedServer {
  public:
+  // A client of another test may still connect to a port of 127.0.0.1 that its server has released.
+  static constexpr char kHost[] = "127.0.83.3";
+
   // With a context, the server uses TLS.
   explicit ScriptedServer(std::shared_ptr<const tls::Context> context = nullptr)
       : context_(std::move(context)), listener_(socket(AF_INET, SOCK_STREAM, 0)) {
     sockaddr_in address{
-        .sin_family = AF_INET, .sin_port = 0, .sin_addr = {htonl(INADDR_LOOPBACK)}, .sin_zero = {}};
+        .sin_family = AF_INET, .sin_port = 0, .sin_addr = {inet_addr(kHost)}, .sin_zero = {}};
     socklen_t size = sizeof(address);
     GARAM_CHECK(bind(listener_, reinterpret_cast<sockaddr*>(&address), size) == 0);
     GARAM_CHECK(getsockname(listener_, reinterpret_cast<sockaddr*>(&address), &size) == 0);
@@ -65,7 +69,7 @@ class ScriptedServer {
 
   uint16_t port() const { return port_; }
   std::string url() const {
-    return fmt::format("http{}://127.0.0.1:{}", context_ ? "s" : "", port_);
+    return fmt::format("http{}://{}:{}", context_ ? "s" : "", kHost, port_);
   }
   int connections() const { return connections_; }
 
