@@ -11,7 +11,8 @@ def test_a_seed_always_draws_the_same_sequence():
 
 
 def test_the_seeds_cover_all_layouts_and_actions():
-    assert len({layout for layout, _ in DRAWN}) == 2 ** len(sequence.Layout._fields)
+    drawn_fields = set(sequence.Layout._fields) - {"tiered"}  # An option of the command sets it.
+    assert len({layout for layout, _ in DRAWN}) == 2 ** len(drawn_fields)
     assert {step.action for _, steps in DRAWN for step in steps} == set(
         "stop kill start wipe add drain balance reassign cancel create recover elect heal backup restore migrate "
         "reset redrive".split())
