@@ -458,7 +458,10 @@ absl::StatusOr<std::optional<ProducerState::Original>> ProducerKeeper::Check(
 
 Offset ProducerKeeper::EndFor(Isolation isolation, Offset high_watermark) const {
   if (isolation == Isolation::kReadUncommitted) return high_watermark;
-  const Offset start = replica_.log().local_start_offset();
+  // After a restart, a replica can know a local log start offset above its high watermark.
+  const storage::Log& log = replica_.log();
+  const Offset start =
+      std::max(log.start_offset(), std::min(log.local_start_offset(), high_watermark));
   return ready_ ? std::max(start, transactions_.LastStableOffset(high_watermark)) : start;
 }
 

@@ -78,6 +78,7 @@ TEST(FixedSeedsTest, PastBugsStayFixed) {
        "a store that had lost its only segment was taken for a wrong one"},
       {100996, "tiered-unclean",
        "the marker of a lost history's higher generation stayed in effect"},
+      {303338, "tiered-unclean", "a restarted replica read above its high watermark"},
   };
   for (const Case& regression : kRegressions) {
     Options options = *Options::Draw(regression.seed, regression.profile);
