@@ -180,6 +180,7 @@ void ProducerKeeper::Replay() {
   if (next_ > last) {
     ready_ = true;
     Follow(replica_.core().commit_index());
+    MaybeSave();  // An idle partition has no further commit.
     return events_.on_ready();
   }
   const uint64_t restart = restarts_;

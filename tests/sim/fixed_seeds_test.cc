@@ -79,6 +79,7 @@ TEST(FixedSeedsTest, PastBugsStayFixed) {
       {100996, "tiered-unclean",
        "the marker of a lost history's higher generation stayed in effect"},
       {303338, "tiered-unclean", "a restarted replica read above its high watermark"},
+      {406923, "tiered", "an idle replica kept deleted segments after a restart"},
   };
   for (const Case& regression : kRegressions) {
     Options options = *Options::Draw(regression.seed, regression.profile);
