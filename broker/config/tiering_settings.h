@@ -29,7 +29,7 @@ struct TieringSettings {
   // A request that has failed may still take effect for this long.
   Duration late_write_max = std::chrono::minutes(15);
   size_t block_bytes = size_t{4} << 20;
-  size_t page_keys = 1000;  // Of one listing.
+  size_t page_keys = 1000;  // The keys in one page of a listing.
   size_t cache_bytes = 0;   // 0: a share of the memory budget.
 };
 

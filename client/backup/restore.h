@@ -23,7 +23,7 @@
 
 namespace garam::backup {
 
-// What is restored.
+// The source of a restore.
 struct RestoreSource {
   std::string name;  // For messages.
   Manifest manifest;

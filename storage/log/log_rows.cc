@@ -17,7 +17,7 @@ namespace {
 
 constexpr char kRowFormat = 1;
 constexpr char kStampedFormat = 2;   // Of index rows: a checksum follows.
-constexpr char kPayloadsFormat = 2;  // Of log starts: each has its entry's payload.
+constexpr char kPayloadsFormat = 2;  // Each log start has its entry's payload.
 constexpr char kMark = 'm';
 constexpr char kTerms = 't';
 constexpr char kConfigurations = 'c';

@@ -27,14 +27,14 @@ struct RemoteSegment {
 
   Offset end{};
   Offset base{};
-  Term epoch{};  // Of the record at end - 1.
+  Term epoch{};  // The leader epoch of the record at end - 1.
   int64_t generation = 0;
   int64_t position = 0;  // The bytes of the generation's earlier segments.
   int64_t segment_bytes = 0;
   int64_t trailer_bytes = 0;
   bool has_timestamps = false;
   int64_t time_ms = 0;    // The largest timestamp, or else the time of the last append.
-  uint32_t checksum = 0;  // Of the trailer, which has the checksums of the segment.
+  uint32_t checksum = 0;  // It covers the trailer, which has the segment's checksums.
 
   friend auto operator<=>(const RemoteSegment&, const RemoteSegment&) = default;
 };

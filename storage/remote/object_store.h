@@ -25,7 +25,7 @@ namespace garam::storage {
 class ObjectBody {
  public:
   virtual ~ObjectBody() = default;
-  virtual int64_t size() const = 0;  // Of all pieces.
+  virtual int64_t size() const = 0;  // The total size of the pieces.
   virtual size_t piece_count() const = 0;
   // Blocks. Put returns its error unchanged.
   virtual absl::StatusOr<Bytes> Piece(size_t index) = 0;

@@ -23,7 +23,7 @@ struct BlockInfo {
   Offset base{};
   Offset end{};
   Offset data_end{};                // After its last data record. It is `base` if there is none.
-  int64_t first_timestamp_ms = -1;  // Of its first batch with data records.
+  int64_t first_timestamp_ms = -1;  // It is from the first batch with data records.
   int64_t max_timestamp_ms = -1;
 
   friend bool operator==(const BlockInfo&, const BlockInfo&) = default;

@@ -1,4 +1,4 @@
-// What all stores share: the prefix, the checks of keys, the rate limits, the cancellation and the
+// All stores share this: the prefix, the checks of keys, the rate limits, the cancellation and the
 // form of errors. A subclass only moves bytes.
 //
 // Threads and errors: as in ObjectStore.

@@ -44,7 +44,7 @@ class CredentialCache {
   Mutex mutex_;
   std::condition_variable renewed_;
   KeyLease lease_ ABSL_GUARDED_BY(mutex_) = {.expires_at_ms = INT64_MIN};
-  absl::Status error_ ABSL_GUARDED_BY(mutex_);  // Of the last renewal.
+  absl::Status error_ ABSL_GUARDED_BY(mutex_);  // The result of the last renewal.
   MonoTime asked_at_ ABSL_GUARDED_BY(mutex_) = MonoTime::min();
   MonoTime renew_at_ ABSL_GUARDED_BY(mutex_) = MonoTime::min();
   bool is_renewing_ ABSL_GUARDED_BY(mutex_) = false;

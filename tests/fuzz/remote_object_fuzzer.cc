@@ -1,4 +1,4 @@
-// What tiered storage decodes: names, tier states, trailers and blocks. The checksums are made to
+// Fuzzes tiered storage with names, tier states, trailers and blocks. The checksums are made to
 // match, so that the decoders behind them are reached.
 #include <cstddef>
 #include <cstdint>

@@ -126,7 +126,7 @@ struct Options {
   int64_t local_retention_ms = -2;  // -2: the total retention, as in the next one.
   int64_t local_retention_bytes = -2;
   Duration store_latency = Millis(1);  // Before a job's requests, and again after them.
-  double store_failure_chance = 0;     // Of each request, under kStore.
+  double store_failure_chance = 0;     // It applies to each request, under kStore.
 
   std::array<bool, kFaults> faults{};
 

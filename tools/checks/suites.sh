@@ -6,7 +6,7 @@ source tools/checks/stages.sh
 
 # The budgets of ./dev extended. They do not depend on the speed of the machine.
 SIMULATOR_SEEDS=600
-TIERED_SIMULATOR_SEEDS=120  # Of each profile.
+TIERED_SIMULATOR_SEEDS=120  # Each profile runs this many.
 NEMESIS_MINUTES=1
 # On release 0.2.0, these find a second cluster, stale offsets, skipped and aborted records, and incomplete backups.
 OPERATION_SEEDS=(2 3 7 8)

@@ -26,7 +26,7 @@ class RemoteFetches {
   // A fetch offset whose block was not in memory.
   struct Miss {
     bool is_loading = false;
-    absl::Status error{};  // Of the last attempt.
+    absl::Status error{};  // The result of the last attempt.
     MonoTime failed_at{};
     MonoTime report_at{};
   };

@@ -1,4 +1,4 @@
-// What a broker's tiered partitions share: the object store, its threads, the memory for downloads
+// A broker's tiered partitions share this: the object store, its threads, the memory for downloads
 // and the metrics (docs/design/tiered-storage.md).
 //
 // Threads:   any.

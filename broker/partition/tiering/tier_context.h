@@ -1,4 +1,4 @@
-// What the parts of a tiered partition share.
+// The context that the parts of a tiered partition share.
 //
 // Threads:   the partition's shard.
 // Ownership: Tiering owns it and the parts.

@@ -37,7 +37,7 @@ struct SnapshotListing {
 
 class Snapshots {
  public:
-  // Of a listing. The one that is added afterwards comes on top.
+  // A listing keeps this many, in addition to the one that is added afterwards.
   static constexpr size_t kKept = 4;
 
   Snapshots(storage::ObjectStore& store, const std::string& cluster_prefix)

@@ -23,7 +23,7 @@ absl::StatusOr<std::vector<std::string>> FindStoredClusters(storage::ObjectStore
 
 struct ListedPartition {
   std::vector<storage::RemoteSegment> segments{};
-  std::map<storage::RemoteSegment, int64_t> wrong_sizes{};  // Of some of `segments`.
+  std::map<storage::RemoteSegment, int64_t> wrong_sizes{};  // The keys are in `segments`.
   std::optional<storage::StartMarker> marker{};             // The greatest.
 };
 using ListedTopic = std::map<int32_t, ListedPartition>;

@@ -13,7 +13,7 @@
 namespace garam::sim {
 namespace {
 
-constexpr size_t kTierConsumers = 2;  // Of each partition.
+constexpr size_t kTierConsumers = 2;  // Each partition has this many.
 constexpr Duration kTierFetchInterval = Millis(40);
 constexpr Duration kTierFetchWait = Millis(50);
 constexpr Duration kTierRequestTimeout = Millis(1000);

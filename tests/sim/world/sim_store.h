@@ -59,7 +59,7 @@ class SimBucket {
   World& world_;
   const Options& options_;
   storage::FakeObjectStore::Bucket contents_;
-  std::map<std::string, uint32_t> checksums_;  // Of every key that was ever stored.
+  std::map<std::string, uint32_t> checksums_;  // It has every key that was ever stored.
   std::map<Trouble, MonoTime> until_;
   MonoTime last_write_at_{};
   NodeId cut_off_ = kNoNode;
@@ -114,7 +114,7 @@ class SimStore final : public storage::ObjectStore {
   uint64_t last_job_ = 0;
   std::map<uint64_t, Task> jobs_;
   std::optional<std::string> to_lose_;  // The object that disappears when the running job ends.
-  Download last_download_;              // Of the running job.
+  Download last_download_;              // It belongs to the running job.
   std::vector<Download> held_;          // The downloads that the broker has received.
   bool is_cancelled_ = false;
   bool is_dying_ = false;

@@ -1,4 +1,4 @@
-// What the tests of the object stores share.
+// The fixture of the tests of the object stores.
 #pragma once
 
 #include <gmock/gmock.h>
