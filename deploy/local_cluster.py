@@ -272,13 +272,18 @@ def garamd():
     return program
 
 
-def tiering_settings(data: pathlib.Path, is_requested: bool, given: dict[str, str]) -> dict[str, str]:
+def tiering_settings(data: pathlib.Path, is_requested: bool, given: dict[str, str],
+                     previous: dict[str, str]) -> dict[str, str]:
     """A tiered cluster stays tiered, so that a forgotten option does not make its history unreadable."""
     objects = data / "objects"
-    if not is_requested and not objects.is_dir():
-        return {}
     settings = {"remote.log.storage.system.enable": "true"}
-    if STORE_KEYS.isdisjoint(given):
+    if not is_requested and not objects.is_dir() and not settings.items() <= previous.items():
+        return {}
+    if not STORE_KEYS.isdisjoint(given):
+        return settings
+    if not objects.is_dir() and not STORE_KEYS.isdisjoint(previous):
+        settings |= {key: value for key, value in previous.items() if key.startswith("rsm.config.")}
+    else:
         objects.mkdir(0o750, exist_ok=True)
         settings["rsm.config.storage.root"] = str(objects)
     return settings
@@ -295,7 +300,8 @@ def prepare(options):
     check_ports(count, port)
     try:
         data.mkdir(0o750, parents=True, exist_ok=True)
-        settings = tiering_settings(data, options.tiered, settings) | settings
+        previous = properties.read(existing[0].config) if existing else {}
+        settings = tiering_settings(data, options.tiered, settings, previous) | settings
         # A secured cluster stays secured, so that a forgotten option does not expose its data.
         if not options.secure and not (existing and existing[0].is_secured()):
             return write_configurations(data, count, port, "PLAINTEXT", settings), ""

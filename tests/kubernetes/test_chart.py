@@ -157,6 +157,9 @@ MISTAKES = [
     ({"tieredStorage": STORE | {"secretAccessKey": "x"}}, "'secretAccessKey' not allowed"),
     ({"tieredStorage": STORE, "config": {"rsm.config.key.prefix": "a"}}, "manages rsm.config.key.prefix"),
     ({"tieredStorage": STORE, "secretConfig": {ACCESS_KEY: {"name": "a", "key": "b"}}}, "both have an access key"),
+    ({"tieredStorage": BUCKET, "secretConfig": {ACCESS_KEY: {"name": "a", "key": "b"}}}, "needs both"),
+    ({"tieredStorage": STORE, "config": {"rsm.config.encryption.enabled": True}}, "does not encrypt"),
+    ({"topics": [{"name": "a", "config": {"remote.storage.enable": True}}]}, "a is tiered"),
     ({"config": {ACCESS_KEY: "x"}}, "access.key is secret"),
 ]
 

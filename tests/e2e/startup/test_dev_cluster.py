@@ -130,14 +130,16 @@ def test_a_secured_cluster_prints_working_settings_and_stays_secured(dev):
     assert kcat.run("-C", *login, "-t", "t", "-o", "beginning", "-e", "-q") == b"one\n"
 
 
-def test_a_tiered_cluster_uploads_to_its_directory_and_stays_tiered(dev):
-    dev.ok("--port", dev.port, "--brokers", 1, "--tiered", "--detach")
+@pytest.mark.parametrize("store", ["objects", "own"])
+def test_a_tiered_cluster_uploads_to_its_directory_and_stays_tiered(dev, store):
+    options = ["--set", f"rsm.config.dir={dev.data / store}"] if store == "own" else []
+    dev.ok("--port", dev.port, "--brokers", 1, "--tiered", *options, "--detach")
     dev.ok("--stop")
     dev.ok("--detach", "--set", "garam.remote.roll.ms=1", "--set", "log.retention.check.interval.ms=100")
     admin = AdminClient({"bootstrap.servers": f"{HOST}:{dev.port}"})
     admin.create_topics([NewTopic("t", 1, config={"remote.storage.enable": "true"})])["t"].result()
     kcat.run("-P", "-b", f"{HOST}:{dev.port}", "-t", "t", stdin=b"a tiered record\n")
-    eventually(lambda: any(b"a tiered record" in path.read_bytes() for path in dev.data.glob("objects/*/*/*/*")),
+    eventually(lambda: any(b"a tiered record" in path.read_bytes() for path in dev.data.glob(f"{store}/*/*/*/*")),
                what="the record is in an object")
 
 

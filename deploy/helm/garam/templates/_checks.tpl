@@ -222,12 +222,24 @@
   {{- if and .existingSecret $hasKey -}}
     {{- fail "tieredStorage.existingSecret and secretConfig both have an access key: remove one" -}}
   {{- end -}}
+  {{- if ne (has "rsm.config.storage.aws.access.key.id" $keys) (has "rsm.config.storage.aws.secret.access.key" $keys) -}}
+    {{- fail "tieredStorage needs both rsm.config.storage.aws.access.key.id and rsm.config.storage.aws.secret.access.key" -}}
+  {{- end -}}
+  {{- if eq (get ($.Values.config | default dict) "rsm.config.encryption.enabled" | toString | lower) "true" -}}
+    {{- fail "Garam does not encrypt objects: remove rsm.config.encryption.enabled, and use the bucket's default encryption" -}}
+  {{- end -}}
   {{- $hasVariable := toJson $.Values.extraEnv | regexMatch "\"AWS_(ACCESS_KEY_ID|WEB_IDENTITY_TOKEN_FILE|SHARED_CREDENTIALS_FILE|CONFIG_FILE)\"" -}}
   {{- if not (or .existingSecret $.Values.serviceAccountAnnotations $hasKey $hasVariable) -}}
     {{- fail "tieredStorage needs credentials, because brokers do not use the node's role: set tieredStorage.existingSecret, or serviceAccountAnnotations for a web identity" -}}
   {{- end -}}
 {{- else if or .bucket .prefix .region .endpoint .existingSecret -}}
   {{- fail "the values of tieredStorage need tieredStorage.enabled=true" -}}
+{{- else if not (has "remote.log.storage.system.enable" $keys) -}}
+  {{- range $.Values.topics -}}
+    {{- if eq (get (.config | default dict) "remote.storage.enable" | toString | lower) "true" -}}
+      {{- fail (printf "topics: %s is tiered, which needs tieredStorage.enabled=true" .name) -}}
+    {{- end -}}
+  {{- end -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}
