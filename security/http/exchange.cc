@@ -7,12 +7,10 @@
 #include <boost/beast/http/parser.hpp>
 #include <boost/beast/http/string_body.hpp>
 #include <cerrno>
-#include <future>
-#include <system_error>
-#include <thread>
 
 #include "absl/strings/ascii.h"
 #include "common/status.h"
+#include "security/http/run_on_thread.h"
 #include "security/tls/host_connection.h"
 #include "security/tls/socket_error.h"
 
@@ -34,24 +32,9 @@ absl::Status InvalidHttp(const boost::system::error_code& error) {
 
 // A cancelled request leaves the thread behind, which ends by the deadline.
 StreamOrError ConnectOnThread(const Options& options, MonoTime deadline) {
-  std::packaged_task<StreamOrError()> task([host = options.host, port = options.port, deadline] {
-    return tls::ConnectToHost(host, port, deadline);
-  });
-  std::future<StreamOrError> result = task.get_future();
-  std::thread thread;
-  try {
-    thread = std::thread(std::move(task));
-  } catch (const std::system_error& error) {
-    return absl::UnavailableError(error.code().message());
-  }
-  while (result.wait_for(Cancellation::kCheckInterval) != std::future_status::ready) {
-    if (absl::Status status = options.cancellation->Check(); !status.ok()) {
-      thread.detach();
-      return status;
-    }
-  }
-  thread.join();
-  return result.get();
+  return RunOnThread([host = options.host, port = options.port,
+                      deadline] { return tls::ConnectToHost(host, port, deadline); },
+                     [&options] { return options.cancellation->Check(); });
 }
 
 int EventsAwaitedBy(const tls::SocketStream& stream) {

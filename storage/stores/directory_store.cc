@@ -1,215 +1,109 @@
 #include "storage/stores/directory_store.h"
 
-#include <fcntl.h>
 #include <fmt/format.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
-#include <cerrno>
 #include <filesystem>
-#include <optional>
+#include <type_traits>
 #include <utility>
 
+#include "security/http/run_on_thread.h"
 #include "security/sasl/scram_keys.h"
 #include "security/sasl/text.h"
 #include "storage/stores/basic_store.h"
-#include "storage/stores/directory_files.h"
+#include "storage/stores/store_directory.h"
 
 namespace garam::storage {
 namespace {
 
-// A file is written here, and then renamed to its key.
-constexpr char kUploadsDirectory[] = ".uploads/";
-constexpr mode_t kStoreDirectoryMode = 0770;
-// A file that has not grown for this long belongs to a process that has ended.
-constexpr std::chrono::seconds kAbandonedAfter = std::chrono::hours(1);
-constexpr Duration kUploadSweepInterval = std::chrono::minutes(10);
-// One sync of a whole segment would stall the other writers of the disk.
-constexpr size_t kUnsyncedBytesMax = 8 << 20;
+// Each step that hangs keeps its thread, and up to a block of memory.
+constexpr int kDirectoryStepsMax = 64;
+// After a cancellation, a working file system has this long to delete an unfinished upload.
+constexpr Duration kCancelledStepTimeout = Millis(500);
+constexpr Duration kDirectoryOpenTimeout = std::chrono::seconds(2);
 
-// Empty for a name in the root.
-std::string ParentOfKey(const std::string& path) {
-  const size_t slash = path.rfind('/');
-  return slash == std::string::npos ? "" : path.substr(0, slash);
-}
-
-// A concurrent Delete may have removed the directory.
-absl::Status SyncIfPresent(int root, const std::string& path) {
-  const OpenedPath directory(root, path, O_RDONLY | O_DIRECTORY);
-  if (!directory.is_open()) return IsPathMissing() ? absl::OkStatus() : LastSystemError();
-  return fsync(directory.descriptor()) == 0 ? absl::OkStatus() : LastSystemError();
-}
-
-absl::Status WriteUpload(int root, const std::string& path, Upload& upload) {
-  if (mkdirat(root, kUploadsDirectory, kStoreDirectoryMode) != 0 && errno != EEXIST) {
-    return LastSystemError();
-  }
-  const OpenedPath file(root, path, O_WRONLY | O_CREAT | O_EXCL);
-  if (!file.is_open()) return LastSystemError();
-  size_t unsynced_bytes = 0;
-  RETURN_IF_ERROR(upload.Send([&](std::string_view bytes) {
-    unsynced_bytes += bytes.size();
-    while (!bytes.empty()) {
-      const ssize_t count = write(file.descriptor(), bytes.data(), bytes.size());
-      if (count < 0 && errno != EINTR) return LastSystemError();
-      if (count > 0) bytes.remove_prefix(static_cast<size_t>(count));
-    }
-    if (unsynced_bytes < kUnsyncedBytesMax) return absl::OkStatus();
-    unsynced_bytes = 0;
-    return fdatasync(file.descriptor()) == 0 ? absl::OkStatus() : LastSystemError();
-  }));
-  if (fsync(file.descriptor()) != 0) return LastSystemError();
-  // The page cache is more useful for the local logs.
-  posix_fadvise(file.descriptor(), 0, 0, POSIX_FADV_DONTNEED);
-  return absl::OkStatus();
-}
-
-absl::Status PublishUpload(int root, const std::string& path, const std::string& key) {
-  // A concurrent Delete can remove a directory between its creation and the rename.
-  constexpr int kRenamesMax = 100;
-  for (int renames = 1; renameat(root, path.c_str(), root, key.c_str()) != 0; ++renames) {
-    if (errno != ENOENT || renames == kRenamesMax) return LastSystemError();
-    for (size_t end = key.find('/'); end != std::string::npos; end = key.find('/', end + 1)) {
-      const std::string directory = key.substr(0, end);
-      if (mkdirat(root, directory.c_str(), kStoreDirectoryMode) == 0) continue;
-      if (errno != EEXIST && errno != ENOENT) return LastSystemError();
-    }
-  }
-  // Another process may have created any of the directories, and not yet synced its parent.
-  for (std::string directory = key; !directory.empty();) {
-    directory = ParentOfKey(directory);
-    RETURN_IF_ERROR(SyncIfPresent(root, directory));
-  }
-  return absl::OkStatus();
-}
+absl::Status DirectoryHangs() { return StoreError("the store's file system does not respond"); }
 
 class DirectoryStore final : public BasicStore {
  public:
   explicit DirectoryStore(const StoreSettings& settings)
-      : BasicStore(settings.root, settings), root_(settings.root) {}
+      : BasicStore(settings.root, settings),
+        timeout_(settings.timeout),
+        directory_(std::make_shared<StoreDirectory>(settings.root)) {}
 
-  absl::StatusOr<OpenedPath> OpenRoot();
+  // Fails only if the root cannot be created. A volume may be mounted or may respond later, so each
+  // call reports those problems.
+  absl::Status Open(const StoreSettings& settings);
 
  private:
   absl::Status Write(const std::string& key, Upload& upload) override;
-  absl::StatusOr<Bytes> Read(const std::string& key, int64_t position, size_t size) override;
+  absl::StatusOr<Bytes> Read(const std::string& key, int64_t position, size_t size) override {
+    return Run([=](StoreDirectory& directory) { return directory.Read(key, position, size); });
+  }
   absl::StatusOr<ObjectPage> ListKeys(const std::string& prefix, const std::string& after,
-                                      size_t keys_max) override;
-  absl::Status Remove(const std::string& key) override;
+                                      size_t keys_max) override {
+    return Run(
+        [=](StoreDirectory& directory) { return directory.ListKeys(prefix, after, keys_max); });
+  }
+  absl::Status Remove(const std::string& key) override {
+    return Run([=](StoreDirectory& directory) { return directory.Remove(key); });
+  }
 
-  absl::Status SweepUploadsIfDue(int root);
+  template <class Step>
+  std::invoke_result_t<Step&, StoreDirectory&> Run(Step step) {
+    if (directory_.use_count() > kDirectoryStepsMax) return DirectoryHangs();
+    return RunWithin(timeout_, std::move(step));
+  }
+  // Runs `step` on another thread, so that a hung file system causes a timeout.
+  template <class Step>
+  std::invoke_result_t<Step&, StoreDirectory&> RunWithin(Duration timeout, Step step) {
+    const MonoTime begin = SystemClock().Mono();
+    return http_client::RunOnThread(
+        [directory = directory_, step = std::move(step)]() mutable { return step(*directory); },
+        [&] {
+          const Duration waited = SystemClock().Mono() - begin;
+          if (waited >= timeout) return DirectoryHangs();
+          return waited < kCancelledStepTimeout ? absl::OkStatus() : cancellation().Check();
+        });
+  }
 
-  const std::string root_;
-  Mutex mutex_;
-  std::optional<std::pair<dev_t, ino_t>> root_identity_ ABSL_GUARDED_BY(mutex_);
-  MonoTime sweep_at_ ABSL_GUARDED_BY(mutex_) = MonoTime::min();
+  const Duration timeout_;
+  const std::shared_ptr<StoreDirectory> directory_;  // Each running step has a reference.
 };
 
-absl::StatusOr<OpenedPath> DirectoryStore::OpenRoot() {
-  OpenedPath root(AT_FDCWD, root_, O_RDONLY | O_DIRECTORY);
-  if (!root.is_open() && IsPathMissing()) {
-    return StoreError("the store's directory does not exist; create it, or mount its volume");
-  }
-  struct stat facts {};
-  if (!root.is_open() || fstat(root.descriptor(), &facts) != 0) return LastSystemError();
-  const std::pair identity(facts.st_dev, facts.st_ino);
-  {
-    const MutexLock lock(mutex_);
-    if (!root_identity_) root_identity_ = identity;
-    if (root_identity_ == identity) return root;
-  }
-  // A volume that has been mounted again can have another device number.
-  bool is_empty = true;
-  RETURN_IF_ERROR(VisitDirectory(root.descriptor(), "",
-                                 [&](std::string_view, bool) { return is_empty = false; }));
-  if (is_empty) {
-    return StoreError("the store's directory has been replaced by an empty one; mount its volume");
-  }
-  const MutexLock lock(mutex_);
-  root_identity_ = identity;
-  return root;
-}
-
-absl::Status DirectoryStore::SweepUploadsIfDue(int root) {
-  {
-    const MonoTime now = SystemClock().Mono();
-    const MutexLock lock(mutex_);
-    if (now < sweep_at_) return absl::OkStatus();
-    sweep_at_ = now + kUploadSweepInterval;
-  }
-  const int64_t oldest = SystemClock().WallMs() / 1000 - kAbandonedAfter.count();
-  return VisitDirectory(root, kUploadsDirectory, [&](std::string_view name, bool) {
-    const std::string path = fmt::format("{}{}", kUploadsDirectory, name);
-    struct stat facts {};
-    // Another process may sweep at the same time, so a failure is no error.
-    if (fstatat(root, path.c_str(), &facts, 0) == 0 && facts.st_mtime < oldest) {
-      unlinkat(root, path.c_str(), 0);
-    }
-    return true;
-  });
+absl::Status DirectoryStore::Open(const StoreSettings& settings) {
+  const auto open = [root = settings.root,
+                     creates = settings.creates_root](StoreDirectory& directory) {
+    std::error_code error;
+    if (creates) std::filesystem::create_directories(root, error);
+    directory.OpenRoot().IgnoreError();  // It records the root's identity.
+    return absl::StatusOr<std::error_code>(error);
+  };
+  const std::error_code error = RunWithin(kDirectoryOpenTimeout, open).value_or(std::error_code());
+  if (!error) return absl::OkStatus();
+  return sasl::InvalidSetting(fmt::format("cannot create the store's directory {}: {}",
+                                          sasl::Excerpt(settings.root), error.message()));
 }
 
 absl::Status DirectoryStore::Write(const std::string& key, Upload& upload) {
-  ASSIGN_OR_RETURN(const OpenedPath root, OpenRoot());
-  RETURN_IF_ERROR(SweepUploadsIfDue(root.descriptor()));
-  const std::string path = kUploadsDirectory + sasl::EncodeBase64Url(sasl::SecureRandomBytes(15));
-  absl::Status status = WriteUpload(root.descriptor(), path, upload);
-  if (status.ok()) status = PublishUpload(root.descriptor(), path, key);
-  if (!status.ok()) unlinkat(root.descriptor(), path.c_str(), 0);
-  return status;
-}
-
-absl::StatusOr<Bytes> DirectoryStore::Read(const std::string& key, int64_t position, size_t size) {
-  ASSIGN_OR_RETURN(const OpenedPath root, OpenRoot());
-  const OpenedPath file(root.descriptor(), key, O_RDONLY | O_NONBLOCK);
-  if (!file.is_open() && IsPathMissing()) return NoSuchObject("the object does not exist");
-  struct stat facts {};
-  if (!file.is_open() || fstat(file.descriptor(), &facts) != 0) return LastSystemError();
-  if (!S_ISREG(facts.st_mode)) return NoSuchObject("the object does not exist");
-  if (facts.st_size - position < static_cast<int64_t>(size)) return ObjectEndsEarly();
-  MutableBuffer buffer(size);
-  for (size_t filled = 0; filled < size;) {
-    const ssize_t count = pread(file.descriptor(), buffer.data() + filled, size - filled,
-                                position + static_cast<int64_t>(filled));
-    if (count == 0) return ObjectEndsEarly();
-    if (count < 0 && errno != EINTR) return LastSystemError();
-    if (count > 0) filled += static_cast<size_t>(count);
-  }
-  return buffer.View(0, size);
-}
-
-absl::StatusOr<ObjectPage> DirectoryStore::ListKeys(const std::string& prefix,
-                                                    const std::string& after, size_t keys_max) {
-  ASSIGN_OR_RETURN(const OpenedPath root, OpenRoot());
-  return ListFiles(root.descriptor(), prefix, after, keys_max);
-}
-
-absl::Status DirectoryStore::Remove(const std::string& key) {
-  ASSIGN_OR_RETURN(const OpenedPath root, OpenRoot());
-  RETURN_IF_ERROR(SweepUploadsIfDue(root.descriptor()));
-  if (unlinkat(root.descriptor(), key.c_str(), 0) != 0 && !IsPathMissing() && errno != EISDIR) {
-    return LastSystemError();
-  }
-  std::string directory = ParentOfKey(key);
-  while (!directory.empty() &&
-         (unlinkat(root.descriptor(), directory.c_str(), AT_REMOVEDIR) == 0 || errno == ENOENT)) {
-    directory = ParentOfKey(directory);
-  }
-  return SyncIfPresent(root.descriptor(), directory);
+  const auto begin = [name = sasl::EncodeBase64Url(sasl::SecureRandomBytes(15))](
+                         StoreDirectory& directory) { return directory.BeginUpload(name); };
+  ASSIGN_OR_RETURN(std::shared_ptr<UnfinishedUpload> file, Run(begin));
+  const absl::Status sent = upload.Send([&](std::string_view bytes) {
+    return Run([file, copy = std::string(bytes)](StoreDirectory&) { return file->Append(copy); });
+  });
+  // The last step destroys the file, because that can hang too.
+  const absl::Status published =
+      RunWithin(timeout_, [file = std::move(file), key, sent](StoreDirectory&) {
+        return sent.ok() ? file->Publish(key) : sent;
+      });
+  return sent.ok() ? published : sent;
 }
 
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<ObjectStore>> OpenDirectoryStore(const StoreSettings& settings) {
-  std::error_code error;
-  if (settings.creates_root) std::filesystem::create_directories(settings.root, error);
-  if (error) {
-    return sasl::InvalidSetting(fmt::format("cannot create the store's directory {}: {}",
-                                            sasl::Excerpt(settings.root), error.message()));
-  }
   auto store = std::make_unique<DirectoryStore>(settings);
-  // This records the root's identity. A volume may be mounted later, so each call reports its lack.
-  store->OpenRoot().IgnoreError();
+  RETURN_IF_ERROR(store->Open(settings));
   return store;
 }
 

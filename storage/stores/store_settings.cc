@@ -72,9 +72,6 @@ absl::Status ReadS3Settings(const StoreTexts& settings, StoreSettings& store) {
   store.truststore_location = StoreText(settings, store_key::kTrustStore);
   const std::string password = StoreText(settings, store_key::kTrustStorePassword);
   if (!password.empty()) store.truststore_password = password;
-  int64_t timeout_ms = 0;
-  RETURN_IF_ERROR(ReadPositive(settings, store_key::kTimeoutMs, timeout_ms));
-  if (timeout_ms > 0) store.timeout = Millis(std::min<int64_t>(timeout_ms, INT32_MAX));
   return absl::OkStatus();
 }
 
@@ -85,6 +82,9 @@ absl::StatusOr<StoreSettings> ParseStoreSettings(const StoreTexts& settings) {
   ASSIGN_OR_RETURN(store.prefix, ParseKeyPrefix(StoreText(settings, store_key::kPrefix)));
   RETURN_IF_ERROR(ReadPositive(settings, store_key::kPutRate, store.put_bytes_per_second));
   RETURN_IF_ERROR(ReadPositive(settings, store_key::kGetRate, store.get_bytes_per_second));
+  int64_t timeout_ms = 0;
+  RETURN_IF_ERROR(ReadPositive(settings, store_key::kTimeoutMs, timeout_ms));
+  if (timeout_ms > 0) store.timeout = Millis(std::min<int64_t>(timeout_ms, INT32_MAX));
   ASSIGN_OR_RETURN(const bool is_s3, SelectsS3(settings));
   if (is_s3) {
     RETURN_IF_ERROR(ReadS3Settings(settings, store));

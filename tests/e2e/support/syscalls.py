@@ -135,10 +135,11 @@ class Trace:
 
 
 @contextlib.contextmanager
-def delayed_syncs(broker, seconds=3600):
-    """Makes the disk of a running broker slow, or by default hang. Skips the test where tracing is not allowed."""
+def delayed_syncs(broker, seconds=3600, path=None):
+    """Makes a running broker's disk, or one path, slow or by default hang. Skips the test where tracing is refused."""
     try:
-        trace = Trace(broker.process.pid, broker.log.with_suffix(".syncs"), sync_delay=seconds, calls=SYNCS)
+        trace = Trace(broker.process.pid, broker.log.with_suffix(".syncs"), sync_delay=seconds, path=path,
+                      calls=SYNCS)
     except NotPermitted as error:
         pytest.skip(f"tracing is not allowed here: {error}")
     try:

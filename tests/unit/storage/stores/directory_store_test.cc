@@ -40,6 +40,11 @@ TEST_F(DirectoryStoreTest, ReadsRangesOfTheLastPut) {
   EXPECT_THAT(store_->List("", "", 9).value().objects, ElementsAre(ObjectInfo{"a/b/c", 7}));
 }
 
+TEST_F(DirectoryStoreTest, TheRequestTimeoutApplies) {
+  EXPECT_EQ(ParseStoreSettings({{"dir", root_}, {store_key::kTimeoutMs, "7"}}).value().timeout,
+            Millis(7));
+}
+
 TEST_F(DirectoryStoreTest, AFailedPutLeavesTheOldObjectAndNoFile) {
   ASSERT_THAT(Put("k", "old"), IsOk());
   PiecesBody body({"new", "er"}, 1);
