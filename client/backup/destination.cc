@@ -147,7 +147,7 @@ absl::Status Destination::CheckOwned(const Topic& topic) const {
   }
   const std::string id = RestoreIdIn(existing_.at(topic.name).own);
   if (id.starts_with(topic.id.ToString()) &&
-      (topic.missing_checksum != 0 || id.find(",missing=") != std::string::npos)) {
+      (topic.missing_checksum != 0 || id.find(kMissingPart) != std::string::npos)) {
     return client::ErrorWithHint(
         fmt::format("the missing objects of topic {} have changed since its restore began",
                     topic.name),

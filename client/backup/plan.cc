@@ -172,7 +172,8 @@ std::string SourceNameOf(const std::string& name) { return name.substr(0, name.f
 std::string RestoreIdOf(const Topic& topic, std::optional<int64_t> until_ms) {
   std::string id = topic.id.ToString();
   if (topic.generation > 0) id += fmt::format(",generation={}", topic.generation);
-  if (topic.missing_checksum != 0) id += fmt::format(",missing={:08x}", topic.missing_checksum);
+  if (topic.missing_checksum != 0)
+    id += fmt::format("{}{:08x}", kMissingPart, topic.missing_checksum);
   if (until_ms) id += fmt::format(",until={}", *until_ms);
   return id;
 }

@@ -66,6 +66,8 @@ std::string SourceNameOf(const std::string& name);
 // The value of garam.restore.id. It identifies the records, so any run that copies the same records
 // can continue the topic.
 std::string RestoreIdOf(const Topic& topic, std::optional<int64_t> until_ms);
+// The ID has this text if the store lacked some objects of the topic.
+inline constexpr char kMissingPart[] = ",missing=";
 
 // The changes that give a restored topic the source's configuration, with `overrides`. `own` and
 // `defaults` are the restored topic's current values. A change without a value deletes the key.

@@ -32,10 +32,10 @@ struct ManifestSegment {
 struct Manifest {
   std::vector<ManifestSegment>
       segments;         // In order, without a gap. None: a snapshot stands for it.
-  SegmentHeader next;   // Of the segment that goes on behind them.
+  SegmentHeader next;   // The header of the following segment.
   Offset start_offset;  // The local one.
   std::optional<TierState> tier;
-  TermRows terms;  // Of [first index - 1, next.base_index - 1].
+  TermRows terms;  // The terms of the indexes [first index - 1, next.base_index - 1].
   // The newest committed one that its maker knew. Without it the founders are all members still.
   std::optional<ConfigurationRow> configuration;
 

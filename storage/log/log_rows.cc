@@ -16,7 +16,7 @@ namespace garam::storage {
 namespace {
 
 constexpr char kRowFormat = 1;
-constexpr char kStampedFormat = 2;   // Of index rows: a checksum follows.
+constexpr char kStampedFormat = 2;   // An index row with a checksum.
 constexpr char kPayloadsFormat = 2;  // Each log start has its entry's payload.
 constexpr char kMark = 'm';
 constexpr char kTerms = 't';

@@ -174,14 +174,18 @@ void TestCluster::TellStreams(NodeId id, bool open) {
   }
 }
 
-void TestCluster::Kill(NodeId id) {
-  Node& node = at(id);
+void TestCluster::EndProcess(Node& node) {
   node.executor.Drop();
   node.pool.Drop();
   node.store_pool.Drop();
   node.core.reset();
   node.executor.Drop();  // A freed block may have granted memory to a download.
   node.folder.reset();
+}
+
+void TestCluster::Kill(NodeId id) {
+  Node& node = at(id);
+  EndProcess(node);
   node.files.KillProcess();
   node.kv.KillProcess();
   TellStreams(id, false);
@@ -197,12 +201,7 @@ void TestCluster::PowerLoss(NodeId id) {
 }
 
 void TestCluster::LosePower(Node& node) {
-  node.executor.Drop();
-  node.pool.Drop();
-  node.store_pool.Drop();
-  node.core.reset();
-  node.executor.Drop();  // A freed block may have granted memory to a download.
-  node.folder.reset();
+  EndProcess(node);
   node.files.Crash();
   node.kv.Crash();
   ++node.boots;

@@ -106,6 +106,7 @@ class TestCluster : private sim::Links {
   Node& at(NodeId node);
   BrokerCore& AnyRunning();
   static void LosePower(Node& node);
+  static void EndProcess(Node& node);
   void TellStreams(NodeId node, bool open);
 
   FakeClock clock_;
