@@ -19,6 +19,7 @@ class Proxy(socketserver.ThreadingTCPServer):
     def __init__(self, target_port: int) -> None:
         super().__init__((HOST, 0), Forwarder)
         self.target_port, self.delay_s = target_port, 0.0
+        self.gets: list[bytes] = []  # The headers of the GET requests so far.
 
 
 def splice_all(source: socket.socket, target: socket.socket) -> None:
@@ -42,6 +43,7 @@ class Forwarder(socketserver.BaseRequestHandler):
             responses.start()
             while data := self.request.recv(SPLICE_BYTES):
                 if data.startswith(b"GET /"):
+                    self.server.gets.append(data)
                     time.sleep(self.server.delay_s)
                 target.sendall(data)
             target.shutdown(socket.SHUT_RDWR)
