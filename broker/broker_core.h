@@ -159,6 +159,7 @@ class BrokerCore final : public Broker {
   void StartDeadLetterSearch();
   // broker_core_tiering.cc
   void MakeTiering();
+  bool HasTieringFailures();
   void StopTiering();
   void CollectTieringMetrics(MetricSink& sink);
 

@@ -36,6 +36,8 @@ Cluster::Cluster(const BrokerConfig& config, Env env)
       degradation_({config_, env_.clock, env_.data_directory.path(), env_.disk_probe,
                     env_.event_log, std::bind_front(&Cluster::OnDegraded, this),
                     [this] { return leaders_.LacksSpace(config_.node_id); }}),
+      tiering_({config_.node_id, env_.files, env_.pool, env_.clock, env_.data_directory.path(),
+                env_.has_tiering_failures}),
       nodes_(NodeOptions()),
       leader_tracker_({env_.executor, env_.clock, config_.node_id, leaders_, nodes_,
                        [this] { return image(); }, env_.event_log}),
@@ -100,6 +102,11 @@ NodeManager::Options Cluster::NodeOptions() {
       .condition = [this] { return degradation_.Beat(nodes_.peers()); },
       .has_slow_writes =
           [this] { return env_.shards[0]->background_budget().HasSlowWrites(env_.clock.Mono()); },
+      .tiering =
+          [this] {
+            const bool is_used = image()->remote_store_id() != 0 && !config_.controller_only;
+            return is_used ? tiering_.Beat() : TieringCondition();
+          },
       .on_heartbeat = std::bind_front(&Cluster::OnHeartbeat, this),
       .stop_phase = [this] { return processes_.own_phase(); }};
 }
@@ -107,6 +114,7 @@ NodeManager::Options Cluster::NodeOptions() {
 void Cluster::OnHeartbeat(NodeId from, const Heartbeat& heartbeat) {
   degradation_.OnHeartbeat(from, heartbeat);
   processes_.OnHeartbeat(from, heartbeat, env_.clock.Mono());
+  tiering_.OnHeartbeat(from, heartbeat.tiering);
   if (!heartbeat.has_slow_writes) return;
   env_.shards[0]->background_budget().OnPeerHasSlowWrites(from, env_.clock.Mono());
 }
@@ -391,6 +399,7 @@ std::string Cluster::Problem() const {
     problems.push_back(absl::StrCat("controller ", node.value(), " is down"));
   }
   for (std::string& problem : degradation_.Problems()) problems.push_back(std::move(problem));
+  for (std::string& problem : tiering_.Problems(live)) problems.push_back(std::move(problem));
   for (const NodeId node : processes_.WaitingAmong(live)) {
     problems.push_back(absl::StrCat("node ", node.value(), " waits until it can stop: run `garam ",
                                     "cluster can-stop ", node.value(), "`"));

@@ -39,6 +39,7 @@
 #include "broker/cluster/nodes/leader_table.h"
 #include "broker/cluster/nodes/message_router.h"
 #include "broker/cluster/nodes/node_manager.h"
+#include "broker/cluster/nodes/tiering_watch.h"
 #include "broker/cluster/stop/catch_up_watch.h"
 #include "broker/cluster/stop/stop_checks.h"
 #include "broker/cluster/stop/stop_wait.h"
@@ -87,6 +88,7 @@ class Cluster {
     DiscoveryService* discovery_service = nullptr;
     EventLog* event_log = nullptr;
     storage::DiskProbe* disk_probe = nullptr;
+    std::function<bool()> has_tiering_failures;
   };
 
   Cluster(const BrokerConfig& config, Env env);
@@ -136,6 +138,7 @@ class Cluster {
   std::string Problem() const;  // See Broker::cluster_problem.
   std::string CatchUpProblem() const { return catch_up_.Problem(); }
   const DegradationWatch& degradation() const { return degradation_; }
+  TieringWatch& tiering() { return tiering_; }
   NodeId controller() const { return StateOf(kMetadataGroup).leader; }
   LeaderTable& leaders() { return leaders_; }
   const LeaderTable& leaders() const { return leaders_; }
@@ -180,6 +183,7 @@ class Cluster {
   NodeProcesses processes_{config_.node_id, config_.suspect, env_.clock.Mono()};
   MessageRouter router_;
   DegradationWatch degradation_;
+  TieringWatch tiering_;
   NodeManager nodes_;
   LeaderTracker leader_tracker_;
   ClusterFormation formation_;

@@ -15,6 +15,7 @@
 #include "common/status.h"
 #include "common/text/numbers.h"
 #include "storage/remote/object_keys.h"
+#include "storage/remote/store_identity.h"
 
 namespace garam::console {
 namespace {
@@ -86,11 +87,14 @@ bool SnapshotWriter::Wait(Duration time) {
 void SnapshotWriter::Run() {
   pthread_setname_np(pthread_self(), "garam-snapshot");
   for (Duration pause{}; Wait(pause);) {
-    const uint64_t store_id = broker_.image()->remote_store_id();
+    const std::shared_ptr<const MetadataImage> image = broker_.image();
+    const uint64_t store_id = image->remote_store_id();
     pause = std::min(interval_, kStoreIdPollInterval);
     if (store_id == 0) continue;
     if (newest_ms_ == 0) newest_ms_ = broker_.clock().WallMs();
-    const absl::Status status = WriteIfDue(store_id);
+    if (image->remote_store_claimant() == kNoNode) continue;
+    absl::Status status = storage::CheckIdentity(store_, store_id, image->remote_store_claimant());
+    if (status.ok()) status = WriteIfDue(store_id);
     if (!is_cancelled_) Report(status);
     pause = status.ok() ? interval_ : std::min(interval_, kSnapshotRetryInterval);
   }

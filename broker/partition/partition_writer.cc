@@ -45,9 +45,6 @@ absl::Status PartitionWriter::CheckProduce(size_t batch_bytes, Acks acks) const 
     return MakeError(Errc::kNotEnoughReplicas,
                      "fewer in-sync replicas than min.insync.replicas; start the missing brokers");
   }
-  if (is_awaiting_uploads_) {
-    return MakeError(Errc::kStorage, "the disk is nearly full, and segments wait for their upload");
-  }
   // One write at a time is accepted, because the disk may only be very slow.
   const raft::Core& core = context_.replica.core();
   if (acks != Acks::kNone && NeedsHungDisk() && core.durable_index() < core.last_index()) {
@@ -56,13 +53,21 @@ absl::Status PartitionWriter::CheckProduce(size_t batch_bytes, Acks acks) const 
   return absl::OkStatus();
 }
 
+// Transaction markers are exempt, because an open transaction blocks consumers and uploads.
+absl::Status PartitionWriter::CheckRecords(size_t batch_bytes, Acks acks) const {
+  RETURN_IF_ERROR(CheckProduce(batch_bytes, acks));
+  if (!is_awaiting_uploads_) return absl::OkStatus();
+  return MakeError(Errc::kStorage,
+                   "a replica's disk is nearly full, and segments wait for their upload");
+}
+
 void PartitionWriter::Produce(Bytes batch, Acks acks, MonoTime deadline, ProduceDone done,
                               const TransactionPermit& permit) {
   const RecordBatchView view(batch.data());
   producers_.OnArrived({view.producer_id(), view.producer_epoch()}, view.base_sequence());
   TopicTraffic& traffic = *context_.identity.traffic;
   traffic.produces.Add();
-  absl::Status status = CheckProduce(batch.size(), acks);
+  absl::Status status = CheckRecords(batch.size(), acks);
   if (status.ok() && !context_.config->restore_id.empty()) {
     status = MakeError(Errc::kPolicyViolation,
                        "the topic is being restored or migrated, and rejects producers until "
@@ -79,7 +84,7 @@ void PartitionWriter::Produce(Bytes batch, Acks acks, MonoTime deadline, Produce
 }
 
 void PartitionWriter::Restore(Bytes batch, MonoTime deadline, ProduceDone done) {
-  if (absl::Status status = CheckProduce(batch.size(), Acks::kAll); !status.ok()) {
+  if (absl::Status status = CheckRecords(batch.size(), Acks::kAll); !status.ok()) {
     return std::move(done)(std::move(status));
   }
   if (batch.size() <= kCopyBytesMax) batch = Bytes::Copy(batch.view());

@@ -65,8 +65,7 @@ absl::StatusOr<LogIndex> PartitionWriter::ProposeStart(Offset start, bool rolls)
   std::optional<storage::TierState> tier;
   if (const storage::TierStatePtr latest = LatestTier();
       latest != nullptr && latest->mode != storage::TierState::Mode::kOff) {
-    tier = *latest;
-    tier->AdvanceStart(start);
+    tier = AfterDeletion(*latest, context_.replica.log().Segments(), start);
   }
   return ProposeStartEntry(std::max(start, LatestStart()), std::move(tier), rolls);
 }

@@ -48,4 +48,16 @@ std::optional<RetentionStep> DecideRetention(std::span<const storage::SegmentInf
   return step;
 }
 
+// Segments that are deleted before their upload count for the position too. Otherwise the leaders
+// before and after an unclean election could store one segment with different positions.
+storage::TierState AfterDeletion(storage::TierState state,
+                                 std::span<const storage::SegmentInfo> local, Offset start) {
+  for (const storage::SegmentInfo& segment : local) {
+    const bool is_skipped = segment.next_offset > state.end && segment.next_offset <= start;
+    if (segment.sealed && is_skipped) state.end_position += segment.size_bytes;
+  }
+  state.AdvanceStart(start);
+  return state;
+}
+
 }  // namespace garam

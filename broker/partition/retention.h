@@ -11,6 +11,7 @@
 
 #include "broker/config/topic_config.h"
 #include "common/ids.h"
+#include "storage/format/tier_state.h"
 #include "storage/log/segment_info.h"
 
 namespace garam {
@@ -39,5 +40,9 @@ struct RetentionStep {
 std::optional<RetentionStep> DecideRetention(std::span<const storage::SegmentInfo> segments,
                                              Offset log_start, Offset stable_end,
                                              const RetentionLimits& limits, int64_t now_ms);
+
+// The state of a tiered log that starts at `start`. `local` is the log's segments.
+storage::TierState AfterDeletion(storage::TierState state,
+                                 std::span<const storage::SegmentInfo> local, Offset start);
 
 }  // namespace garam

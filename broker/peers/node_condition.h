@@ -31,4 +31,12 @@ struct NodeCondition {
   friend bool operator==(const NodeCondition&, const NodeCondition&) = default;
 };
 
+// Both are false in a cluster that has never had a tiered topic.
+struct TieringCondition {
+  bool has_low_disk = false;  // The disk is nearly full.
+  bool has_failures = false;  // The last attempt of an upload, a deletion or a read has failed.
+
+  friend bool operator==(const TieringCondition&, const TieringCondition&) = default;
+};
+
 }  // namespace garam

@@ -93,6 +93,7 @@ struct Heartbeat {
   std::optional<NodeCondition> condition{};
   bool has_slow_writes = false;  // See BackgroundBudget.
   StopPhase stop_phase = StopPhase::kRunning;
+  TieringCondition tiering{};
 
   friend bool operator==(const Heartbeat&, const Heartbeat&) = default;
 };

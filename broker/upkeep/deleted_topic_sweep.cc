@@ -36,6 +36,7 @@ void DeletedTopicSweep::Follow(const MetadataImage& image) {
   std::erase_if(topics_, [&image](const auto& topic) {
     return image.deleted_tiered_topics().Find(topic.first) == nullptr;
   });
+  if (topics_.empty()) failures_ = 0;
   if (topics_.size() == image.deleted_tiered_topics().size()) return;
   const Topic added{
       now() + kTopicSweepDelay + kTopicSweepStagger * static_cast<Duration::rep>(env_.rank()),
@@ -73,12 +74,22 @@ void DeletedTopicSweep::OnSwept(const TopicId& id, MonoTime began,
     topic.due = topic.forget_at;
     return EndAttempt(absl::OkStatus());
   }
-  env_.forget(id, lifetime_.Guard([this](const absl::Status& status) { EndAttempt(status); }));
+  Forget(id);
+}
+
+// The prefix is empty in a wrong store too.
+void DeletedTopicSweep::Forget(const TopicId& id) {
+  env_.remote->CheckStore(
+      0, env_.executor, lifetime_.Guard([this, id](const absl::Status& checked) {
+        if (!checked.ok()) return EndAttempt(checked);
+        env_.forget(id,
+                    lifetime_.Guard([this](const absl::Status& status) { EndAttempt(status); }));
+      }));
 }
 
 void DeletedTopicSweep::EndAttempt(const absl::Status& status) {
   is_running_ = false;
-  failures_ = status.ok() ? 0 : failures_ + 1;
+  failures_ = status.ok() || topics_.empty() ? 0 : failures_ + 1;
   if (!status.ok()) {
     env_.remote->Warn("a deleted topic", "delete its objects", status);
     retry_at_ = now() + env_.remote->Backoff(failures_);

@@ -13,7 +13,6 @@
 #include <map>
 #include <memory>
 
-#include "absl/functional/any_invocable.h"
 #include "broker/partition/tiering/remote_storage.h"
 #include "common/alarm.h"
 #include "common/lifetime.h"
@@ -23,21 +22,20 @@ namespace garam {
 
 class DeletedTopicSweep {
  public:
-  using StatusDone = absl::AnyInvocable<void(absl::Status) &&>;
-
   struct Env {
     Executor& executor;
     std::shared_ptr<RemoteStorage> remote;
     // How many live brokers have a lower ID than this one.
     std::function<size_t()> rank;
     // Has the controller remove the topic from the list.
-    std::function<void(const TopicId&, StatusDone)> forget;
+    std::function<void(const TopicId&, RemoteStorage::StatusDone)> forget;
   };
 
   explicit DeletedTopicSweep(Env env);
 
   // Call it when the list in `image` may have changed.
   void Follow(const MetadataImage& image);
+  bool is_failing() const { return failures_ > 0; }
 
   // Any thread.
   static void CollectMetrics(const MetadataImage& image, MetricSink& sink);
@@ -51,6 +49,7 @@ class DeletedTopicSweep {
   MonoTime now() const { return env_.remote->env().clock.Mono(); }
   void Step();
   void OnSwept(const TopicId& id, MonoTime began, const absl::StatusOr<bool>& was_empty);
+  void Forget(const TopicId& id);
   void EndAttempt(const absl::Status& status);
 
   const Env env_;

@@ -68,7 +68,6 @@ std::string EncodeTierState(const TierState& state) {
   writer.Put(state.end.value());
   writer.Put(state.end_position);
   writer.Put(state.remote_time_ms);
-  writer.Put(state.upload_term.value());
   for (const TermRow& row : state.epochs.rows()) {
     writer.Put(row.term.value());
     writer.Put(row.first_index.value());
@@ -91,7 +90,6 @@ TierStatePtr DecodeTierState(std::string_view payload) {
   state.end = Offset(reader.Get<int64_t>());
   state.end_position = reader.Get<int64_t>();
   state.remote_time_ms = reader.Get<int64_t>();
-  state.upload_term = Term(reader.Get<int32_t>());
   std::optional<TermRows> epochs = DecodeEpochs(reader);
   const bool is_ordered = Offset(0) <= state.start && state.start <= state.local_start &&
                           state.local_start <= state.end;

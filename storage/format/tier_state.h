@@ -46,12 +46,10 @@ struct TierState {
   Offset start{};        // The log start offset.
   Offset local_start{};  // The local log start offset.
   Offset end{};          // The first offset that has not been uploaded.
-  // The bytes of all segments that this generation has uploaded, including the deleted ones.
+  // The bytes of this generation's segments up to `end`, including the deleted ones.
   int64_t end_position = 0;
   // No segment below `local_start` has a later retention time; -1 if there is no such segment.
   int64_t remote_time_ms = -1;
-  // The term of the last upload, or 0. The store has a start marker of this term or a later one.
-  Term upload_term{};
   TermRows epochs{};  // The leader epochs of the records in [start, end).
 
   friend bool operator==(const TierState&, const TierState&) = default;

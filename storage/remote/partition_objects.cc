@@ -91,9 +91,11 @@ absl::StatusOr<Block> PartitionObjects::GetBlock(const RemoteSegment& segment,
   return *std::move(verified);
 }
 
-absl::Status PartitionObjects::Missing(Offset offset) const {
-  return NoSuchObject(fmt::format("the object with offset {} is missing or truncated in {}",
-                                  offset.value(), location()));
+absl::Status PartitionObjects::Missing(Offset offset, Offset next) const {
+  return NoSuchObject(
+      fmt::format("the object with offset {} is missing or truncated in {}; the next available "
+                  "offset is {}",
+                  offset.value(), location(), next.value()));
 }
 
 absl::Status PartitionObjects::Damaged(const RemoteSegment& segment, int64_t position) const {

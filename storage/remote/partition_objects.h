@@ -52,8 +52,9 @@ class PartitionObjects {
   }
   absl::Status Delete(const std::string& name) const { return store_.Delete(prefix_ + name); }
 
-  // The error for an offset that no object has.
-  absl::Status Missing(Offset offset) const;
+  // The error for an offset that no object has. The records continue at `next`.
+  absl::Status Missing(Offset offset, Offset next) const;
+  ObjectStore& store() const { return store_; }
   // For messages.
   std::string location() const { return store_.name() + "/" + prefix_; }
 

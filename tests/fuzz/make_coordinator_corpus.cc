@@ -164,6 +164,7 @@ std::vector<ControllerRequest> CorpusRequests(const Cluster& cluster) {
       UpdateFeatures{.updates = {{"group.version", 0, FeatureUpdateKind::kSafeDowngrade}}},
       AllocateProducerIds{1000},
       ForgetTieredTopic{TopicId::FromRaw("0123456789abcdef")},
+      ClaimRemoteStore{NodeId(2)},
       DescribeQuorum{},
       FenceBrokers{.brokers = {{NodeId(2), Incarnation(2)}, {NodeId(3), Incarnation(3)}},
                    .successor = NodeId(1),

@@ -300,7 +300,8 @@ void NodeManager::Beat() {
                       .uptime = options_.clock.Mono() - started_at_,
                       .condition = options_.condition(),
                       .has_slow_writes = options_.has_slow_writes(),
-                      .stop_phase = options_.stop_phase()};
+                      .stop_phase = options_.stop_phase(),
+                      .tiering = options_.tiering()};
   for (const auto& [node, peer] : peers_) {
     heartbeat.unheard = liveness_.Beat(node);
     control_->SendHeartbeat(node, heartbeat);

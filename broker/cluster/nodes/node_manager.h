@@ -80,6 +80,7 @@ class NodeManager final : public PeerEvents {
     // Called once for each round of heartbeats, which carry the result.
     std::function<std::optional<NodeCondition>()> condition = [] { return std::nullopt; };
     std::function<bool()> has_slow_writes = [] { return false; };
+    std::function<TieringCondition()> tiering = [] { return TieringCondition(); };
     std::function<void(NodeId from, const Heartbeat&)> on_heartbeat = [](NodeId, const Heartbeat&) {
     };
     std::function<StopPhase()> stop_phase = [] { return StopPhase::kRunning; };

@@ -4,7 +4,6 @@
 #include <limits>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
 #include "broker/partition/tiering/tier_decisions.h"
 #include "common/logging.h"
 #include "common/mutation.h"
@@ -18,6 +17,7 @@ using storage::StartMarker;
 constexpr size_t kGarbagePageKeys = 100;
 // Then the uploads of other partitions get the thread.
 constexpr size_t kDeletionsPerJob = 10;
+constexpr Duration kSurveyInterval = std::chrono::seconds(1);
 constexpr Offset kAllOffsets{std::numeric_limits<int64_t>::max()};
 
 }  // namespace
@@ -36,6 +36,9 @@ bool RemoteCleaner::IsDisabling() const {
 }
 
 void RemoteCleaner::Step() {
+  // A recovery of the metadata can lose the change that enabled tiering, and with it the store ID.
+  const bool is_unknown = IsDisabling() && context_.remote->env().image()->remote_store_id() == 0;
+  if (!has_right_store_ && !is_unknown) return CheckStore();
   if (!IsDisabling()) {
     if (!is_surveyed_) return Survey();
     // The first marker must include a log start offset that the survey has raised.
@@ -52,46 +55,48 @@ void RemoteCleaner::Step() {
   sweep_->found ? DeleteGarbage() : ListGarbage();
 }
 
+void RemoteCleaner::CheckStore() {
+  task_.Begin();
+  context_.remote->CheckStore(context_.partition.shard.id(), context_.executor(),
+                              lifetime_.Guard([this](const absl::Status& status) {
+                                has_right_store_ = task_.End(status, "use the object store");
+                                if (is_store_checked()) on_progress_();
+                              }));
+}
+
 void RemoteCleaner::Survey() {
   task_.Begin();
   context_.Run(
       RemoteStorage::Lane::kRead, lifetime_,
-      [state = context_.state()](
-          const PartitionObjects& objects) -> absl::StatusOr<std::vector<StartMarker>> {
-        ASSIGN_OR_RETURN(std::vector<StartMarker> markers, objects.ListMarkers());
-        // A leader from before the last upload may have stored its marker in the wrong store.
-        const auto is_recent = [&](const auto& one) { return one.term >= state->upload_term; };
-        if (state->start == state->end || std::ranges::any_of(markers, is_recent)) return markers;
-        ASSIGN_OR_RETURN(const auto listed, objects.ListSegments(*state, state->start, 1));
-        if (!listed.empty()) return markers;
-        return storage::StoreError(absl::StrCat(objects.location(),
-                                                " lacks the partition's objects; check that all "
-                                                "brokers have the same object store"));
-      },
+      [](const PartitionObjects& objects) { return objects.ListMarkers(); },
       [this](const absl::StatusOr<std::vector<StartMarker>>& markers) {
+        survey_again_at_ = context_.now() + kSurveyInterval;
         is_surveyed_ = task_.End(markers.ok() ? OnSurveyed(*markers) : markers.status(),
-                                 "use the object store");
+                                 "list the start markers");
       });
 }
 
+// The readers ask again and again, and the deletions must continue meanwhile.
 void RemoteCleaner::SurveyAgain() {
-  is_surveyed_ = false;
+  if (!is_surveyed_ || context_.now() < survey_again_at_) return;
+  has_right_store_ = is_surveyed_ = false;
   StepAt(context_.now());
 }
 
 // A leader from before an unclean election may delete objects below a log start offset that this
 // replica has never received.
 absl::Status RemoteCleaner::OnSurveyed(const std::vector<StartMarker>& markers) {
+  const Term term = context_.partition.replica.core().term();
+  // The store can have lost this leader's marker.
+  if (std::ranges::count(markers, term, &StartMarker::term) == 0) published_.reset();
   if (markers.empty() || Mutated(Mutation::kStartMarkerIgnored)) return absl::OkStatus();
-  storage::TierState state = *writer_.LatestTier();
-  const Offset start = std::min(
-      MarkedStart(markers, context_.partition.Epochs(), context_.partition.replica.core().term()),
-      context_.partition.offsets.high_watermark());
+  const storage::TierState state = *writer_.LatestTier();
+  const Offset start = std::min(MarkedStart(markers, context_.partition.Epochs(), term),
+                                context_.partition.offsets.high_watermark());
   if (start <= state.start) return absl::OkStatus();
   LogWarn("{}: an earlier leader has deleted the remote records below offset {}",
           context_.partition.identity.name(), start.value());
-  state.AdvanceStart(start);
-  return writer_.ProposeTier(std::move(state));
+  return writer_.ProposeTier(AfterDeletion(state, context_.log().Segments(), start));
 }
 
 void RemoteCleaner::Publish() {

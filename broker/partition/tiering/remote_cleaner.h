@@ -25,11 +25,11 @@ class RemoteCleaner {
 
   // Looks for work no later than `when`.
   void StepAt(MonoTime when) { task_.StepAt(when); }
-  // Reads the start markers again, because one of them may explain a missing object.
+  // Checks the store and reads the start markers again, because either may explain a failure.
   void SurveyAgain();
 
-  // Whether the store has this partition's objects, and has accepted a write in this term.
-  bool is_store_checked() const { return published_.has_value(); }
+  // Whether the store is that of the cluster, and has accepted a write in this term.
+  bool is_store_checked() const { return has_right_store_ && published_.has_value(); }
   // Whether the expired objects were deleted once, and again after any late write has arrived.
   bool has_swept() const { return swept_below_.has_value(); }
   bool is_done() const { return has_swept() && !sweep_; }
@@ -48,6 +48,7 @@ class RemoteCleaner {
 
   bool IsDisabling() const;
   void Step();
+  void CheckStore();
   void Survey();
   absl::Status OnSurveyed(const std::vector<storage::StartMarker>& markers);
   void Publish();
@@ -61,7 +62,9 @@ class RemoteCleaner {
   PartitionWriter& writer_;
   const std::function<void()> on_progress_;
   TierTask task_;
+  bool has_right_store_ = false;
   bool is_surveyed_ = false;
+  MonoTime survey_again_at_{};
   std::optional<Offset> published_;
   std::optional<Offset> swept_below_;
   std::optional<Sweep> sweep_;

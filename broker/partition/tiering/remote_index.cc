@@ -1,5 +1,6 @@
 #include "broker/partition/tiering/remote_index.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace garam {
@@ -43,8 +44,9 @@ void RemoteIndex::ListNext() {
       [offset, state = context_.state(), keys = context_.settings().page_keys](
           const storage::PartitionObjects& objects) -> absl::StatusOr<std::vector<RemoteSegment>> {
         ASSIGN_OR_RETURN(auto listed, objects.ListSegments(*state, offset, keys));
-        if (storage::FindSegment(listed, offset) == nullptr) return objects.Missing(offset);
-        return listed;
+        if (storage::FindSegment(listed, offset) != nullptr) return listed;
+        const Offset next = listed.empty() ? state->end : listed.front().base;
+        return objects.Missing(offset, std::min(next, state->local_start));
       },
       [this, offset](auto listed) { OnListed(offset, std::move(listed)); });
 }

@@ -1,5 +1,6 @@
 #include "broker/partition/tiering/remote_stats.h"
 
+#include <algorithm>
 #include <array>
 
 namespace garam {
@@ -106,6 +107,11 @@ std::shared_ptr<RemoteStats> RemoteStatsRegistry::Of(const std::string& topic) {
   std::shared_ptr<RemoteStats>& stats = topics_[topic];
   if (stats == nullptr) stats = std::make_shared<RemoteStats>();
   return stats;
+}
+
+bool RemoteStatsRegistry::HasFailures() {
+  const MutexLock lock(mutex_);
+  return std::ranges::any_of(topics_, [](const auto& topic) { return topic.second->failing > 0; });
 }
 
 void RemoteStatsRegistry::CollectMetrics(MetricSink& sink) {

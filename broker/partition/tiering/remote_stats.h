@@ -53,6 +53,7 @@ class GaugePart {
 class RemoteStatsRegistry {
  public:
   std::shared_ptr<RemoteStats> Of(const std::string& topic);
+  bool HasFailures();
   // Reports each topic that has a tiered partition on this broker.
   void CollectMetrics(MetricSink& sink);
 

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "common/escape.h"
 #include "common/logging.h"
+#include "storage/remote/store_identity.h"
 
 namespace garam {
 namespace {
@@ -20,40 +21,36 @@ RemoteStorage::RemoteStorage(Env env)
       block_memory_(env_.memory_bytes - env_.memory_bytes / kRemoteIndexShare),
       index_memory_(env_.memory_bytes / kRemoteIndexShare) {}
 
-bool RemoteStorage::IsDiskLow(BlockingPool& pool, storage::FileSystem& files,
-                              const std::string& directory) {
-  bool is_due = false;
-  bool is_low = false;
-  {
-    const MutexLock lock(mutex_);
-    is_low = is_disk_low_;
-    is_due = env_.clock.Mono() >= measure_disk_at_;
-    if (is_due) measure_disk_at_ = MonoTime::max();
-  }
-  if (is_due) {
-    pool.Submit([self = shared_from_this(), &files, directory] {
-      self->OnDiskMeasured(files.SpaceOf(directory));
-    });
-  }
-  return is_low;
+void RemoteStorage::CheckStore(size_t shard, Executor& home, StatusDone done) {
+  Run(
+      Lane::kRead, home,
+      // Returns whether the cluster has an identity object.
+      [image = env_.image, self = env_.self](storage::ObjectStore& store) -> absl::StatusOr<bool> {
+        const std::shared_ptr<const MetadataImage> metadata = image();
+        const uint64_t store_id = metadata->remote_store_id();
+        if (store_id == 0) return storage::StoreError("the metadata has no tiered topic yet");
+        const NodeId claimant = metadata->remote_store_claimant();
+        RETURN_IF_ERROR(claimant == kNoNode ? storage::PutIdentity(store, store_id, self)
+                                            : storage::CheckIdentity(store, store_id, claimant));
+        return claimant != kNoNode;
+      },
+      [remote = shared_from_this(), shard, &home,
+       done = std::move(done)](const absl::StatusOr<bool>& is_claimed) mutable {
+        if (is_claimed.value_or(true)) return std::move(done)(is_claimed.status());
+        remote->ClaimStore(shard, home, std::move(done));
+      });
 }
 
-void RemoteStorage::OnDiskMeasured(const absl::StatusOr<storage::FileSystem::Space>& space) {
-  constexpr Duration kInterval = Millis(100);
-  constexpr int64_t kMarginMax = int64_t{2} << 30;
-  constexpr int64_t kMarginDivisor = 16;
-  const MutexLock lock(mutex_);
-  measure_disk_at_ = env_.clock.Mono() + kInterval;
-  if (!space.ok()) return;
-  const bool is_low =
-      space->usable_bytes < storage::KeptFreeBytes(space->total_bytes) +
-                                std::min(kMarginMax, space->total_bytes / kMarginDivisor);
-  if (is_low && !is_disk_low_) {
-    LogWarn(
-        "the disk is nearly full, so tiered partitions reject producers while their segments wait "
-        "for an upload");
-  }
-  is_disk_low_ = is_low;
+// Another broker's claim can win, so the check runs again.
+void RemoteStorage::ClaimStore(size_t shard, Executor& home, StatusDone done) {
+  env_.claim_store(shard, [remote = shared_from_this(), shard, &home,
+                           done = std::move(done)](absl::Status status) mutable {
+    if (status.ok() && remote->env_.image()->remote_store_claimant() == kNoNode) {
+      status = storage::StoreError("this broker's metadata is out of date");
+    }
+    if (!status.ok()) return std::move(done)(std::move(status));
+    remote->CheckStore(shard, home, std::move(done));
+  });
 }
 
 Duration RemoteStorage::Backoff(int failures) const {

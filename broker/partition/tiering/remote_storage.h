@@ -9,6 +9,7 @@
 #include <cstddef>
 #include <functional>
 #include <memory>
+#include <set>
 #include <string_view>
 #include <type_traits>
 #include <utility>
@@ -21,14 +22,16 @@
 #include "common/memory_budget.h"
 #include "common/mutex.h"
 #include "coordinator/metadata/image/metadata_image.h"
-#include "storage/files/file_system.h"
 #include "storage/remote/object_store.h"
 
 namespace garam {
 
 class RemoteStorage : public std::enable_shared_from_this<RemoteStorage> {
  public:
+  using StatusDone = absl::AnyInvocable<void(absl::Status) &&>;
+
   struct Env {
+    NodeId self;
     TieringSettings settings;
     storage::ObjectStore* store = nullptr;  // Null if the broker has none.
     BlockingPool& read_pool;                // For downloads and listings.
@@ -36,8 +39,11 @@ class RemoteStorage : public std::enable_shared_from_this<RemoteStorage> {
     const Clock& clock;
     size_t memory_bytes = 0;
     std::function<std::shared_ptr<const MetadataImage>()> image;
+    std::function<std::set<NodeId>()> low_disks;  // The brokers whose disks are nearly full.
     // As CatchUpMetadata.
-    std::function<void(size_t shard, absl::AnyInvocable<void(absl::Status) &&>)> catch_up;
+    std::function<void(size_t shard, StatusDone)> catch_up;
+    // Sends ClaimRemoteStore to the controller.
+    std::function<void(size_t shard, StatusDone)> claim_store;
   };
 
   enum class Lane { kRead, kWrite };
@@ -68,9 +74,9 @@ class RemoteStorage : public std::enable_shared_from_this<RemoteStorage> {
         });
   }
 
-  // Whether the last measurement has found the disk nearly full. It starts the next one if it is
-  // due.
-  bool IsDiskLow(BlockingPool& pool, storage::FileSystem& files, const std::string& directory);
+  // Checks that this broker has the store of its cluster, and calls `done` on `home`, the executor
+  // of `shard`. The first check in a cluster makes the broker's store that of the cluster.
+  void CheckStore(size_t shard, Executor& home, StatusDone done);
   // The time until the next attempt, after this many failures in a row.
   Duration Backoff(int failures) const;
   // Logs that `subject` cannot do `action`. An outage affects all partitions, so the broker logs at
@@ -79,7 +85,7 @@ class RemoteStorage : public std::enable_shared_from_this<RemoteStorage> {
 
  private:
   absl::Status NoStore() const;
-  void OnDiskMeasured(const absl::StatusOr<storage::FileSystem::Space>& space);
+  void ClaimStore(size_t shard, Executor& home, StatusDone done);
 
   const Env env_;
   MemoryBudget block_memory_;
@@ -88,8 +94,6 @@ class RemoteStorage : public std::enable_shared_from_this<RemoteStorage> {
   Mutex mutex_;
   MonoTime quiet_until_ ABSL_GUARDED_BY(mutex_){};
   size_t omitted_warnings_ ABSL_GUARDED_BY(mutex_) = 0;
-  MonoTime measure_disk_at_ ABSL_GUARDED_BY(mutex_){};
-  bool is_disk_low_ ABSL_GUARDED_BY(mutex_) = false;
 };
 
 }  // namespace garam

@@ -7,6 +7,7 @@
 #include "common/logging.h"
 #include "common/mutation.h"
 #include "storage/log/segment_upload.h"
+#include "storage/remote/store_identity.h"
 
 namespace garam {
 
@@ -15,11 +16,11 @@ using storage::SegmentInfo;
 using storage::TierState;
 
 SegmentUploader::SegmentUploader(const TierContext& context, const ProducerKeeper& producers,
-                                 PartitionWriter& writer, std::function<bool()> is_store_checked)
+                                 PartitionWriter& writer, RemoteCleaner& cleaner)
     : context_(context),
       producers_(producers),
       writer_(writer),
-      is_store_checked_(std::move(is_store_checked)),
+      cleaner_(cleaner),
       task_(context, context.stats->copy_errors, [this] { Step(); }),
       lag_bytes_(context.stats->copy_lag_bytes),
       lag_segments_(context.stats->copy_lag_segments) {}
@@ -49,27 +50,32 @@ void SegmentUploader::RollIfDue() {
   if ((step && step->roll) || age >= context_.settings().roll_after) writer_.RollActiveSegment();
 }
 
-void SegmentUploader::MeasureLag() {
+void SegmentUploader::Observe() {
+  const std::vector<SegmentInfo> local = context_.log().Segments();
+  MeasureLag(local);
+  PauseProducersIfNeeded(local);
+}
+
+void SegmentUploader::MeasureLag(LocalSegments local) {
   int64_t bytes = 0;
   int64_t count = 0;
-  for (const SegmentInfo& segment : context_.log().Segments()) {
+  for (const SegmentInfo& segment : local) {
     if (!IsCopying() || !segment.sealed || segment.next_offset <= context_.state()->end) continue;
     bytes += segment.size_bytes;
     ++count;
   }
   lag_bytes_.Set(bytes);
   lag_segments_.Set(count);
-  PauseProducersIfNeeded();
 }
 
-// On a full disk, the entries that commit uploads and free space could not be written.
-void SegmentUploader::PauseProducersIfNeeded() {
-  Shard& shard = context_.partition.shard;
-  is_disk_low_ = context_.remote->IsDiskLow(shard.pool(), shard.log_env().fs, context_.log().dir());
-  const bool is_waiting =
-      is_disk_low_ && IsCopying() && FindNextUpload(context_.log().Segments()) != nullptr;
+// A replica with a full disk could not write the entries that commit uploads and free space.
+void SegmentUploader::PauseProducersIfNeeded(LocalSegments local) {
+  is_disk_low_ = std::ranges::any_of(context_.remote->env().low_disks(), [this](NodeId node) {
+    return node == context_.remote->env().self || context_.leadership.isr().Contains(node);
+  });
+  const bool is_waiting = is_disk_low_ && IsCopying() && FindNextUpload(local) != nullptr;
   const bool is_recovering = is_disk_low_ && context_.now() < space_freed_at_;
-  if (is_waiting && (task_.has_failed() || is_recovering)) {
+  if (is_waiting && (task_.has_failed() || !cleaner_.is_store_checked() || is_recovering)) {
     space_freed_at_ =
         context_.now() + BoundedMillis(context_.partition.config->file_delete_delay_ms);
   }
@@ -87,7 +93,7 @@ const SegmentInfo* SegmentUploader::FindNextUpload(LocalSegments local) const {
 // The commit of a proposed state causes the next step.
 void SegmentUploader::Step() {
   if (!IsCopying()) return task_.OnIdle();
-  if (!is_store_checked_() || writer_.HasUncommittedStart()) return;
+  if (!cleaner_.is_store_checked() || writer_.HasUncommittedStart()) return;
   const TierState& state = *context_.state();
   const std::vector<SegmentInfo> local = context_.log().Segments();
   if (const std::optional<RetentionStep> step = DecideLocalRetention(local)) {
@@ -155,10 +161,15 @@ void SegmentUploader::Verify(Offset limit) {
   const storage::TierStatePtr state = context_.state();
   context_.Run(
       RemoteStorage::Lane::kWrite, lifetime_,
-      [state, keys = context_.settings().page_keys](const storage::PartitionObjects& objects) {
+      [state, keys = context_.settings().page_keys, image = context_.remote->env().image()](
+          const storage::PartitionObjects& objects) -> absl::StatusOr<std::vector<RemoteSegment>> {
+        // A volume or a bucket can be replaced during a term.
+        RETURN_IF_ERROR(storage::CheckIdentity(objects.store(), image->remote_store_id(),
+                                               image->remote_store_claimant()));
         return objects.ListSegments(*state, state->local_start, keys);
       },
       [this, state, limit](const absl::StatusOr<std::vector<RemoteSegment>>& listed) {
+        if (!listed.ok()) cleaner_.SurveyAgain();
         task_.End(listed.ok() ? DeleteVerified(*state, *listed, limit) : listed.status(),
                   "delete local segments");
       });

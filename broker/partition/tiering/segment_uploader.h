@@ -1,16 +1,17 @@
 // Uploads a leader's sealed segments, and deletes the local ones that exceed the local retention.
-// It deletes only segments whose upload is committed, and that a new listing shows.
+// It deletes only segments whose upload is committed, and that a new listing of the cluster's store
+// shows.
 //
 // Threads:   the partition's shard.
 // Ownership: it exists for one term in which this replica leads and tiering is on.
 // Errors:    a failure is logged, counted and retried.
 #pragma once
 
-#include <functional>
 #include <vector>
 
 #include "broker/partition/partition_writer.h"
 #include "broker/partition/producer_keeper.h"
+#include "broker/partition/tiering/remote_cleaner.h"
 #include "broker/partition/tiering/tier_context.h"
 #include "broker/partition/tiering/tier_decisions.h"
 
@@ -18,9 +19,9 @@ namespace garam {
 
 class SegmentUploader {
  public:
-  // No upload begins until `is_store_checked` returns true.
+  // No upload begins until `cleaner` has checked the store.
   SegmentUploader(const TierContext& context, const ProducerKeeper& producers,
-                  PartitionWriter& writer, std::function<bool()> is_store_checked);
+                  PartitionWriter& writer, RemoteCleaner& cleaner);
   ~SegmentUploader() { writer_.SetAwaitingUploads(false); }
 
   // Looks for work no later than `when`.
@@ -28,14 +29,15 @@ class SegmentUploader {
   // Rolls the active segment if it is old or exceeds the local retention, so that it is uploaded.
   void RollIfDue();
   // Sets the gauges of the segments that wait for their upload, and pauses the producers if there
-  // are such segments and the disk is nearly full.
-  void MeasureLag();
+  // are such segments and the disk of an in-sync replica is nearly full.
+  void Observe();
 
  private:
   bool IsCopying() const;
   Offset StableEnd() const;
   std::optional<RetentionStep> DecideLocalRetention(LocalSegments local) const;
-  void PauseProducersIfNeeded();
+  void MeasureLag(LocalSegments local);
+  void PauseProducersIfNeeded(LocalSegments local);
   const storage::SegmentInfo* FindNextUpload(LocalSegments local) const;
   void Step();
   bool Upload(const storage::SegmentInfo& segment);
@@ -47,7 +49,7 @@ class SegmentUploader {
   const TierContext& context_;
   const ProducerKeeper& producers_;
   PartitionWriter& writer_;
-  const std::function<bool()> is_store_checked_;
+  RemoteCleaner& cleaner_;
   bool is_disk_low_ = false;
   MonoTime space_freed_at_{};  // After an outage, the deleted files stay until then.
   TierTask task_;

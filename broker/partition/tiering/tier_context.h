@@ -10,6 +10,7 @@
 #include <string_view>
 #include <utility>
 
+#include "broker/partition/leadership.h"
 #include "broker/partition/partition_context.h"
 #include "broker/partition/tiering/remote_storage.h"
 #include "broker/replica/shard.h"
@@ -43,6 +44,7 @@ struct TierContext {
   }
 
   PartitionContext& partition;
+  const Leadership& leadership;
   const std::shared_ptr<RemoteStorage> remote;
   const std::shared_ptr<RemoteStats> stats;
 };

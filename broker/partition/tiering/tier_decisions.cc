@@ -82,7 +82,6 @@ std::optional<TierState> AfterUpload(TierState state, const storage::RemoteSegme
   }
   state.end = segment.end;
   state.end_position = segment.end_position();
-  state.upload_term = rows.back().term;
   return state;
 }
 

@@ -33,8 +33,8 @@ const storage::SegmentInfo* NextUpload(LocalSegments local, const storage::TierS
                                        Offset stable_end, const TopicConfig& config,
                                        int64_t now_ms);
 
-// The state with `segment` uploaded by the leader whose log has `terms`. Nothing if the segment no
-// longer continues the state.
+// The state with `segment` uploaded. `terms` are those of the leader's log. Nothing if the segment
+// no longer continues the state.
 std::optional<storage::TierState> AfterUpload(storage::TierState state,
                                               const storage::RemoteSegment& segment,
                                               const TermRows& terms);

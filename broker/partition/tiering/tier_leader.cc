@@ -35,10 +35,7 @@ void TierLeader::FollowState() {
     listed_start_.reset();
     if (mode() != Mode::kOff)
       cleaner_.emplace(context_, writer_, [this] { StepAll(context_.now()); });
-    if (mode() == Mode::kOn) {
-      uploader_.emplace(context_, producers_, writer_,
-                        [this] { return cleaner_->is_store_checked(); });
-    }
+    if (mode() == Mode::kOn) uploader_.emplace(context_, producers_, writer_, *cleaner_);
   }
   StepAll(context_.now());
 }
@@ -48,7 +45,7 @@ void TierLeader::StepAll(MonoTime when) {
   if (cleaner_) cleaner_->StepAt(when);
   if (uploader_) {
     uploader_->StepAt(when);
-    uploader_->MeasureLag();
+    uploader_->Observe();
     if (writer_.is_awaiting_uploads()) poll_.ArmNoLaterThan(context_.now() + kTierPollInterval);
   }
   const bool has_remote = mode() == Mode::kOn && oldest_ && state_->start < state_->end;

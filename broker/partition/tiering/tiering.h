@@ -25,8 +25,7 @@ class Tiering final : public RemoteReads {
   Tiering(PartitionContext& partition, const std::shared_ptr<RemoteStorage>& remote,
           const Leadership& leadership, const ProducerKeeper& producers, PartitionWriter& writer,
           std::function<void()> wake)
-      : context_{partition, remote, remote->stats().Of(partition.identity.topic)},
-        leadership_(leadership),
+      : context_{partition, leadership, remote, remote->stats().Of(partition.identity.topic)},
         producers_(producers),
         writer_(writer),
         index_(context_,
@@ -53,7 +52,7 @@ class Tiering final : public RemoteReads {
 
   // Call it after each change of the log, the commit index or the configuration.
   void OnProgress() {
-    if (!leader_ && leadership_.confirmed_term() != Term(0)) {
+    if (!leader_ && context_.leadership.confirmed_term() != Term(0)) {
       leader_.emplace(context_, producers_, writer_);
     }
     if (leader_) leader_->OnProgress();
@@ -67,7 +66,6 @@ class Tiering final : public RemoteReads {
 
  private:
   const TierContext context_;
-  const Leadership& leadership_;
   const ProducerKeeper& producers_;
   PartitionWriter& writer_;
   RemoteIndex index_;

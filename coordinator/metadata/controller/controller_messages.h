@@ -259,11 +259,24 @@ struct ForgetTieredTopic {
   static absl::StatusOr<ForgetTieredTopic> Read(const controller::Request& proto);
 };
 
+// This broker has stored an identity object. Only the first claim takes effect; see
+// MetadataImage::remote_store_claimant.
+struct ClaimRemoteStore {
+  using Reply = std::monostate;
+  static constexpr int kNumber = 71;
+
+  NodeId node{};
+
+  absl::StatusOr<Reply> Plan(ControllerTurn& turn) const;
+  void Write(controller::Request& to) const;
+  static absl::StatusOr<ClaimRemoteStore> Read(const controller::Request& proto);
+};
+
 using ControllerRequest =
     std::variant<CreateTopics, DeleteTopics, RegisterBroker, MoveReplicas, MembersReached,
                  UnregisterBroker, AlterConfigs, CreatePartitions, AllocateProducerIds, AlterQuotas,
                  UpdateFeatures, DescribeQuorum, FenceBrokers, RecoverPartitions, CreateAcls,
-                 DeleteAcls, AlterScramUsers, ForgetTieredTopic>;
+                 DeleteAcls, AlterScramUsers, ForgetTieredTopic, ClaimRemoteStore>;
 
 // Every kind of Reply above.
 using ControllerResult =

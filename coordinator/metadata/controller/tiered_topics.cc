@@ -23,4 +23,22 @@ absl::StatusOr<ForgetTieredTopic> ForgetTieredTopic::Read(const controller::Requ
   return ForgetTieredTopic{id};
 }
 
+absl::StatusOr<ClaimRemoteStore::Reply> ClaimRemoteStore::Plan(ControllerTurn& turn) const {
+  if (turn.image->remote_store_id() == 0 || turn.image->remote_store_claimant() != kNoNode) {
+    return Reply();
+  }
+  metadata::Command command = NewCommand(kTieringLevel);
+  command.mutable_claim_remote_store()->set_node(node.value());
+  RETURN_IF_ERROR(turn.propose(command.SerializeAsString()));
+  return Reply();
+}
+
+void ClaimRemoteStore::Write(controller::Request& to) const {
+  to.mutable_claim_remote_store()->set_node(node.value());
+}
+
+absl::StatusOr<ClaimRemoteStore> ClaimRemoteStore::Read(const controller::Request& proto) {
+  return ClaimRemoteStore{NodeId(proto.claim_remote_store().node())};
+}
+
 }  // namespace garam

@@ -159,6 +159,8 @@ absl::Status MetadataImage::Change(const metadata::Command& command, Applied& ap
       return ChangeSecurity(command);
     case metadata::Command::kForgetTieredTopic:
       return ForgetTiered(command.forget_tiered_topic().id());
+    case metadata::Command::kClaimRemoteStore:
+      return ClaimStore(NodeId(command.claim_remote_store().node()));
     case metadata::Command::COMMAND_NOT_SET:
       break;
   }

@@ -188,6 +188,9 @@ class MetadataImage {
 
   // The first part of the keys of this cluster's objects; 0 until a topic is tiered.
   uint64_t remote_store_id() const { return remote_store_id_; }
+  // The broker whose identity object is in the cluster's object store; kNoNode until one has stored
+  // it.
+  NodeId remote_store_claimant() const { return remote_store_claimant_; }
   // The deleted topics that were tiered at any time, until their objects are gone.
   const TopicIdSet& deleted_tiered_topics() const { return deleted_tiered_topics_; }
 
@@ -232,6 +235,7 @@ class MetadataImage {
   absl::Status Create(const metadata::CreateTopic& command);
   absl::Status Delete(const std::string& raw_id, Applied& applied);
   absl::Status ForgetTiered(const std::string& raw_id);
+  absl::Status ClaimStore(NodeId node);
   absl::Status CheckNew(const std::vector<PartitionImage>& partitions) const;
   absl::Status Change(const metadata::AlterTopic& command, Applied& applied);
   absl::Status Change(const metadata::AddPartitions& command, Applied& applied);
@@ -272,6 +276,7 @@ class MetadataImage {
   LogIndex acls_index_;
   PersistentMap<std::string, std::shared_ptr<const ScramUserImage>> scram_users_;
   uint64_t remote_store_id_ = 0;
+  NodeId remote_store_claimant_ = kNoNode;
   TopicIdSet tiered_topics_;  // The existing topics that were tiered at any time.
   TopicIdSet deleted_tiered_topics_;
   TopicIndex topics_;

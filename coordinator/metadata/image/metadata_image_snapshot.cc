@@ -65,6 +65,9 @@ std::string MetadataImage::EncodeSnapshot() const {
         *snapshot.add_scram_users() = ToProto(name, *user);
       });
   snapshot.set_remote_store_id(remote_store_id_);
+  if (remote_store_claimant_ != kNoNode) {
+    snapshot.mutable_remote_store_claim()->set_node(remote_store_claimant_.value());
+  }
   tiered_topics_.ForEach([&snapshot](const TopicId& id, std::monostate) {
     snapshot.add_tiered_topics(std::string(id.raw()));
   });
@@ -125,6 +128,9 @@ absl::StatusOr<std::shared_ptr<const MetadataImage>> MetadataImage::DecodeSnapsh
   }
   image->topics_.set_next_group(RaftGroupId(snapshot.next_group()));
   image->remote_store_id_ = snapshot.remote_store_id();
+  if (snapshot.has_remote_store_claim()) {
+    image->remote_store_claimant_ = NodeId(snapshot.remote_store_claim().node());
+  }
   ASSIGN_OR_RETURN(image->tiered_topics_, TopicIdsFromProto(snapshot.tiered_topics()));
   ASSIGN_OR_RETURN(image->deleted_tiered_topics_,
                    TopicIdsFromProto(snapshot.deleted_tiered_topics()));

@@ -48,4 +48,9 @@ void MetadataImage::NoteIfTiered(const TopicImage& topic) {
       1, LoadBigEndian<uint64_t>(id) ^ LoadBigEndian<uint64_t>(id + sizeof(uint64_t)));
 }
 
+absl::Status MetadataImage::ClaimStore(NodeId node) {
+  if (remote_store_claimant_ == kNoNode) remote_store_claimant_ = node;
+  return absl::OkStatus();
+}
+
 }  // namespace garam

@@ -1,12 +1,16 @@
-"""Tiered topics on an S3 server that fails."""
+"""Tiered topics on an object store that fails."""
 import concurrent.futures
+import shutil
 
 import pytest
 
 from support import tiering
 from support.cluster import await_line, eventually
 from support.object_stores import SECRET_KEY, MockS3, SeaweedFs
+from support.small_disks import give_small_disk, little_space
+from support.syscalls import delayed_syncs
 from support.tiering import EARLIEST, EARLIEST_LOCAL, KAFKA_STORAGE_ERROR, TIERED
+from tools.cluster import wire
 from tools.cluster.ports import HOST, free_ports
 
 TOPIC = "history"
@@ -93,6 +97,18 @@ def test_a_broker_stops_while_its_requests_hang(alone, store):
     assert alone[1].terminate(20) == 0
 
 
+def test_a_hung_directory_is_reported_and_the_uploads_continue_afterwards(make_cluster, tmp_path):
+    root = tmp_path / "store"
+    cluster = make_cluster(1, {**tiering.PROMPT, "remote.log.storage.system.enable": "true", "rsm.config.dir": root,
+                               "garam.remote.request.timeout.ms": 1000}).start()
+    cluster.create_topic(TOPIC, 1, configs=TIERED)
+    with delayed_syncs(cluster[1], path=root):
+        tiering.write(cluster, TOPIC, range(55))
+        await_line(cluster[1], "the store's file system does not respond")
+    tiering.await_local_start(cluster, TOPIC, 30)
+    assert tiering.read(cluster, TOPIC, 55) == list(range(55))
+
+
 def test_two_clusters_with_one_id_share_a_bucket(make_cluster, store):
     settings = {**tiering.PROMPT, **store.settings(), "garam.cluster.id": "AAECAwQFBgcICQoLDA0ODw"}
     first, second = (make_cluster(1, settings).start() for _ in range(2))
@@ -109,6 +125,50 @@ def test_two_clusters_with_one_id_share_a_bucket(make_cluster, store):
         connection.delete_topic(TOPIC)
     eventually(lambda: len(clusters()) == 1, what="the deletion")
     assert tiering.read(second, TOPIC, 45) == list(range(100, 145))
+
+
+def test_producers_pause_before_the_disk_of_a_follower_is_full(make_cluster, store):
+    cluster = make_cluster(3, {**tiering.PROMPT, **store.settings()})
+    for broker in cluster.brokers.values():
+        give_small_disk(broker)
+    cluster.start().create_topic(TOPIC, 1, configs=TIERED)
+    store.stop()
+    tiering.write(cluster, TOPIC, range(100))
+    follower = cluster[cluster.leader(TOPIC).node % 3 + 1]
+
+    def produce_error():
+        with cluster.connect_leader(TOPIC) as connection:
+            return connection.produce(TOPIC, 0, wire.batch([b"value"])).error
+
+    with little_space(follower, 11):
+        eventually(lambda: produce_error() == KAFKA_STORAGE_ERROR, what="the pause", pause=0.1)
+        store.start()
+        tiering.await_local_start(cluster, TOPIC, 70)
+        eventually(lambda: produce_error() == wire.NONE, what="the end of the pause", pause=0.1)
+
+
+def test_brokers_with_private_directories_upload_to_only_one_of_them(make_cluster, tmp_path):
+    cluster = make_cluster(3, {**tiering.PROMPT, "remote.log.storage.system.enable": "true"})
+    stores = {node: tmp_path / f"store-{node}" for node in cluster.brokers}
+    for node, broker in cluster.brokers.items():
+        broker.settings = {**broker.settings, "rsm.config.dir": str(stores[node])}
+    cluster.start().create_topic(TOPIC, 3, configs=TIERED)
+    for partition in range(3):
+        tiering.write(cluster, TOPIC, range(45), partition)
+
+    def rejected():
+        return [node for node in stores if "have the same object store" in cluster[node].log_text()]
+
+    eventually(lambda: len(rejected()) == 2, what="two warnings")
+    (claimant,) = set(stores) - set(rejected())
+    assert not [path for node in rejected() for path in stores[node].rglob("*.log")]
+    for node in rejected():
+        cluster[node].terminate()
+        shutil.rmtree(stores[node], ignore_errors=True)
+        stores[node].symlink_to(stores[claimant])
+        cluster[node].start()
+    for partition in range(3):
+        tiering.await_local_start(cluster, TOPIC, 20, partition)
 
 
 @pytest.mark.extended

@@ -153,10 +153,7 @@ bool Oracle::MayGo(const Truth& truth, const raft::Core& core, LogIndex index, O
     if (options_.retention_ms < 0 || now_ms - entry->max_timestamp_ms <= options_.retention_ms)
       is_expired = false;
   }
-  // Two histories can upload a segment with different positions, from which its size is computed.
-  const bool is_size_exact = truth.tier == nullptr || shared.histories.size() == 1;
-  return is_expired ||
-         (options_.retention_bytes >= 0 && (kept >= options_.retention_bytes || !is_size_exact));
+  return is_expired || (options_.retention_bytes >= 0 && kept >= options_.retention_bytes);
 }
 
 }  // namespace garam::sim

@@ -56,10 +56,16 @@ class TieredClusterTest : public ::testing::Test {
     };
   }
   void FailAll() { Fail({Call::kPut, Call::kGet, Call::kList, Call::kDelete}); }
-  void LeaveLittleSpace() {
+  void LeaveLittleSpace(NodeId node) {
     constexpr int64_t kLarge = int64_t{1} << 30;
-    storage::FakeFileSystem& files = cluster_.files(LeaderId());
+    storage::FakeFileSystem& files = cluster_.files(node);
     files.SetQuota(kLarge);
+    // With this file, the remaining space suffices for a few segments.
+    const std::string filler(size_t{8} << 20, '.');
+    const std::string_view piece = filler;
+    const auto file = files.Open("/filler", storage::FileSystem::Mode::kCreate);
+    ASSERT_THAT(file, IsOk());
+    ASSERT_THAT((*file)->Write(0, {&piece, 1}), IsOk());
     const int64_t used = kLarge - files.SpaceOf("/")->usable_bytes;
     files.SetQuota(used + used / 10);
   }
@@ -198,6 +204,14 @@ class TieredClusterTest : public ::testing::Test {
     return found.ok() ? found->offset.value() : -2;
   }
 
+  // The keys of all objects but the identity objects.
+  std::vector<std::string> PartitionKeys() const {
+    std::vector<std::string> keys;
+    for (const auto& [key, bytes] : bucket_.objects) {
+      if (key.find("/identity-") == std::string::npos) keys.push_back(key);
+    }
+    return keys;
+  }
   // The keys of the remote segments, by what they describe.
   std::map<storage::RemoteSegment, std::string> Segments() const {
     std::map<storage::RemoteSegment, std::string> segments;

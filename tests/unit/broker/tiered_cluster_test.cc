@@ -124,8 +124,8 @@ TEST_F(TieredClusterTest, TheRetentionByTimeLeavesOnlyTheStartMarker) {
   Write(40);
   AwaitLocalStart(28);
   EXPECT_EQ(LogStart(), 0);
-  ASSERT_TRUE(cluster_.RunUntil([&] { return LogStart() == 40 && bucket_.objects.size() == 1; }));
-  EXPECT_THAT(bucket_.objects.begin()->first, ::testing::EndsWith("040"));
+  ASSERT_TRUE(cluster_.RunUntil([&] { return LogStart() == 40 && PartitionKeys().size() == 1; }));
+  EXPECT_THAT(PartitionKeys().front(), ::testing::EndsWith("040"));
   Write(30);
   AwaitLocalStart(50);
   ExpectRecords(40, 70);
@@ -165,7 +165,7 @@ TEST_F(TieredClusterTest, DisablingRaisesTheLogStartAndDeletesEveryObject) {
       cluster_.Alter({.topic = "t", .edits = {{"remote.storage.enable", ConfigOp::kSet, "false"}}}),
       FailsWith(Errc::kInvalidConfig));
   Alter({{"remote.storage.enable", "false"}, {"remote.log.delete.on.disable", "true"}});
-  ASSERT_TRUE(cluster_.RunUntil([&] { return bucket_.objects.empty(); }));
+  ASSERT_TRUE(cluster_.RunUntil([&] { return PartitionKeys().empty(); }));
   EXPECT_EQ(LogStart(), local_start);
   EXPECT_EQ(OffsetIn(Find(SpecialOffset::kLatestTiered)), -1);
   RunFor(5000);
@@ -201,14 +201,15 @@ TEST_F(TieredClusterTest, ADeletedTopicIsListedUntilNoLateUploadCanArrive) {
   BrokerCore& core = cluster_.core(NodeId(1));
   core.AskController(DeleteTopics{{core.image()->FindTopic("t")->id}},
                      cluster_.clock().Mono() + Millis(5000), 0, [](const auto&) {});
-  ASSERT_TRUE(cluster_.RunUntil([&] { return bucket_.objects.empty(); }));
+  ASSERT_TRUE(cluster_.RunUntil([&] { return PartitionKeys().empty(); }));
   bucket_.ApplyLateWrites();
-  ASSERT_FALSE(bucket_.objects.empty());
+  ASSERT_FALSE(PartitionKeys().empty());
   const auto restored = MetadataImage::DecodeSnapshot(core.image()->EncodeSnapshot());
   EXPECT_EQ((*restored)->deleted_tiered_topics().size(), 1U);
   EXPECT_EQ((*restored)->remote_store_id(), core.image()->remote_store_id());
+  EXPECT_NE((*restored)->remote_store_claimant(), kNoNode);
   ASSERT_TRUE(cluster_.RunUntil([&] { return core.image()->deleted_tiered_topics().empty(); }));
-  EXPECT_TRUE(bucket_.objects.empty());
+  EXPECT_TRUE(PartitionKeys().empty());
 }
 
 TEST_F(TieredClusterTest, AReplicaThatWasAwayCopiesOnlyTheLocalSegments) {

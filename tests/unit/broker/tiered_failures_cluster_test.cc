@@ -4,7 +4,27 @@
 namespace garam {
 namespace {
 
-using TieredFailuresTest = TieredClusterTest;
+class TieredFailuresTest : public TieredClusterTest {
+ protected:
+  absl::Status Produce() {
+    return Await<absl::StatusOr<ProduceResult>>([&](auto done) {
+             Leader()->Produce(BatchAt(20).Build(), Acks::kAll,
+                               cluster_.clock().Mono() + Millis(5000), done);
+           })
+        .status();
+  }
+  void ExpectPause() {
+    EXPECT_THAT(std::string(Produce().message()), ::testing::HasSubstr("wait for their upload"));
+  }
+  // An idle leader looks at the disks again after its next write.
+  void PauseForDiskOf(NodeId node) {
+    LeaveLittleSpace(node);
+    RunFor(1000);
+    Produce().IgnoreError();
+    RunFor(1000);
+    ExpectPause();
+  }
+};
 
 TEST_F(TieredFailuresTest, TwoLeadersStoreTheSameObject) {
   Start();
@@ -55,23 +75,71 @@ TEST_F(TieredFailuresTest, NothingIsUploadedToAStoreThatLacksTheEarlierObjects) 
   ExpectRecords(0, 40);
 }
 
-TEST_F(TieredFailuresTest, AStoreWithOnlyAMarkerFromBeforeTheUploadsIsWrong) {
-  Start({{"local.retention.bytes", "-2"}});
-  ASSERT_TRUE(cluster_.RunUntil([&] { return !bucket_.objects.empty(); }));
-  const NodeId first = LeaderId();
-  cluster_.Kill(first);
-  const auto wrong_store = std::exchange(bucket_.objects, {});
-  Write(20);
-  cluster_.Start(first);
-  RunFor(1000);
-  ASSERT_FALSE(Segments().empty());
+TEST_F(TieredFailuresTest, AWrongStoreIsNoticedBeforeTheFirstUpload) {
+  Start();
+  ASSERT_TRUE(cluster_.RunUntil([&] { return !PartitionKeys().empty(); }));
   cluster_.Kill(LeaderId());
-  bucket_.objects = wrong_store;
-  Alter({{"local.retention.bytes", "2000"}});
+  bucket_.objects.clear();
   Write(20);
   RunFor(2000);
-  EXPECT_EQ(bucket_.objects, wrong_store);
+  EXPECT_TRUE(bucket_.objects.empty());
   EXPECT_EQ(LocalStart(LeaderId()), 0);
+}
+
+TEST_F(TieredFailuresTest, AStoreThatIsReplacedDuringATermCausesNoLocalDeletion) {
+  Start();
+  Write(20);
+  RunFor(2000);
+  const int64_t local_start = LocalStart(LeaderId());
+  const auto objects = std::exchange(bucket_.objects, {});
+  Write(20);
+  RunFor(3000);
+  EXPECT_EQ(LocalStart(LeaderId()), local_start);
+  bucket_.objects = objects;
+  AwaitLocalStart(28);
+  ExpectRecords(0, 40);
+}
+
+TEST_F(TieredFailuresTest, AnIdentityObjectMakesAnEmptyStoreUsable) {
+  Start();
+  Write(20);
+  RunFor(2000);
+  for (const std::string& key : PartitionKeys()) bucket_.objects.erase(key);
+  const auto identity = std::exchange(bucket_.objects, {});
+  Write(20);
+  RunFor(3000);
+  bucket_.objects = identity;
+  AwaitLocalStart(28);
+  EXPECT_THAT(PartitionKeys(),
+              ::testing::Contains(::testing::HasSubstr(storage::kStartMarkerPrefix)));
+}
+
+TEST_F(TieredFailuresTest, AWrongStoreDoesNotEndTheDeletionOfATopic) {
+  Start();
+  Write(20);
+  AwaitLocalStart(8);
+  RunFor(1000);
+  const auto objects = std::exchange(bucket_.objects, {});
+  BrokerCore& core = cluster_.core(NodeId(1));
+  core.AskController(DeleteTopics{{core.image()->FindTopic("t")->id}},
+                     cluster_.clock().Mono() + Millis(5000), 0, [](const auto&) {});
+  RunFor(30'000);
+  ASSERT_EQ(core.image()->deleted_tiered_topics().size(), 1U);
+  EXPECT_THAT(core.cluster_problem(), ::testing::HasSubstr("failures of tiered storage"));
+  bucket_.objects = objects;
+  ASSERT_TRUE(cluster_.RunUntil([&] { return core.image()->deleted_tiered_topics().empty(); }));
+  EXPECT_TRUE(PartitionKeys().empty());
+}
+
+TEST_F(TieredFailuresTest, UploadsContinueIfAllObjectsOfAPartitionAreLost) {
+  Start();
+  Write(20);
+  AwaitLocalStart(8);
+  cluster_.Kill(LeaderId());
+  for (const std::string& key : PartitionKeys()) bucket_.objects.erase(key);
+  Write(20);
+  AwaitLocalStart(28);
+  ExpectRecords(20, 40);
 }
 
 TEST_F(TieredFailuresTest, ANewLeaderUploadsAgainToAStoreThatHasLostAllSegments) {
@@ -86,23 +154,62 @@ TEST_F(TieredFailuresTest, ANewLeaderUploadsAgainToAStoreThatHasLostAllSegments)
   ExpectRecords(0, 40);
 }
 
-TEST_F(TieredFailuresTest, ProducersPauseBeforeAnOutageFillsTheDisk) {
+TEST_F(TieredFailuresTest, ProducersPauseBeforeAnOutageFillsTheDiskOfAnyReplica) {
   Start();
   FailAll();
   Write(20);
-  LeaveLittleSpace();
-  RunFor(2000);
-  const auto produce = [this] {
-    return Await<absl::StatusOr<ProduceResult>>([&](auto done) {
-      Leader()->Produce(BatchAt(20).Build(), Acks::kAll, cluster_.clock().Mono() + Millis(5000),
-                        done);
-    });
-  };
-  EXPECT_THAT(std::string(produce().status().message()),
-              ::testing::HasSubstr("wait for their upload"));
-  cluster_.files(LeaderId()).SetQuota(std::nullopt);
+  for (const NodeId node : {LeaderId(), Follower()}) {
+    PauseForDiskOf(node);
+    cluster_.files(node).SetQuota(std::nullopt);
+    RunFor(1000);
+    Write(1);
+  }
+}
+
+TEST_F(TieredFailuresTest, EachBrokerReportsTheFailuresOfALeaderAsAProblem) {
+  Start();
+  FailAll();
+  Write(20);
   RunFor(1000);
-  EXPECT_THAT(produce(), IsOk());
+  for (const NodeId node : {LeaderId(), Follower()}) {
+    EXPECT_EQ(cluster_.core(node).cluster_problem(),
+              absl::StrCat("broker ", LeaderId().value(),
+                           " has failures of tiered storage: read its log"));
+  }
+  Heal();
+  EXPECT_TRUE(
+      cluster_.RunUntil([&] { return cluster_.core(Follower()).cluster_problem().empty(); }));
+}
+
+TEST_F(TieredFailuresTest, ThePauseLastsUntilTheFilesAreDeletedIfTheTermBeganDuringTheOutage) {
+  FailAll();
+  Start({{"file.delete.delay.ms", "60000"}});
+  Write(20);
+  PauseForDiskOf(LeaderId());
+  Heal();
+  AwaitLocalStart(8);
+  RunFor(1000);
+  ExpectPause();
+  EXPECT_THAT(cluster_.core(Follower()).cluster_problem(), ::testing::HasSubstr("nearly full"));
+}
+
+TEST_F(TieredFailuresTest, ATransactionCanEndWhileProducersPause) {
+  Start();
+  FailAll();
+  Write(20);
+  WriteInTransaction(BatchAt(20));
+  PauseForDiskOf(Follower());
+  EndTransaction(TransactionResult::kCommit);
+}
+
+TEST_F(TieredFailuresTest, TheDiskOfAStoppedFollowerDoesNotPauseProducers) {
+  Start();
+  FailAll();
+  Write(20);
+  PauseForDiskOf(Follower());
+  cluster_.Kill(Follower());
+  RunFor(2000);
+  Write(1);
 }
 
 TEST_F(TieredFailuresTest, ANearlyFullDiskOverridesTheCopyLag) {
@@ -112,8 +219,28 @@ TEST_F(TieredFailuresTest, ANearlyFullDiskOverridesTheCopyLag) {
   Write(20);
   RunFor(1000);
   EXPECT_TRUE(Segments().empty());
-  LeaveLittleSpace();
+  LeaveLittleSpace(LeaderId());
   EXPECT_TRUE(cluster_.RunUntil([&] { return !Segments().empty(); }));
+}
+
+TEST_F(TieredFailuresTest, ReadersOfAMissingObjectDoNotKeepTheLeaderListingMarkers) {
+  Start();
+  Write(20);
+  AwaitLocalStart(8);
+  RunFor(2000);
+  bucket_.objects.erase(Segments().begin()->second);
+  int surveys = 0;
+  bucket_.fault = [&surveys](Call call, const std::string& key) {
+    surveys += call == Call::kList && key.ends_with(storage::kStartMarkerPrefix) ? 1 : 0;
+    return Fault::kNone;
+  };
+  const MonoTime began = cluster_.clock().Mono();
+  for (int fetch = 0; fetch < 20; ++fetch) {
+    EXPECT_THAT(FetchFrom(fetch % 4), FailsWith(Errc::kStorage));
+  }
+  Heal();
+  EXPECT_GT(surveys, 0);
+  EXPECT_LE(surveys, 1 + (cluster_.clock().Mono() - began) / Millis(1000));
 }
 
 TEST_F(TieredFailuresTest, DisablingDoesNotWaitForListings) {
@@ -325,7 +452,7 @@ TEST_F(TieredFailuresTest, ALateUploadBelowTheLogStartIsDeleted) {
   RunFor(1500);
   bucket_.ApplyLateWrites();
   ASSERT_FALSE(Segments().empty());
-  EXPECT_TRUE(cluster_.RunUntil([&] { return bucket_.objects.size() == 1; }));
+  EXPECT_TRUE(cluster_.RunUntil([&] { return PartitionKeys().size() == 1; }));
 }
 
 TEST_F(TieredFailuresTest, AnUncleanLeaderIgnoresTheLostObjectsAndAdoptsTheDeletions) {
@@ -369,7 +496,7 @@ TEST_F(TieredFailuresTest, TheHigherGenerationOfALostHistoryIsAdoptedAndDeleted)
   LeaderId();
   ASSERT_TRUE(cluster_.RunUntil([&] { return LogStart() == 10; }));
   ASSERT_TRUE(cluster_.DeleteRecords("t", Offset(30)));
-  EXPECT_TRUE(cluster_.RunUntil([&] { return bucket_.objects.size() == 1; }));
+  EXPECT_TRUE(cluster_.RunUntil([&] { return PartitionKeys().size() == 1; }));
 }
 
 }  // namespace

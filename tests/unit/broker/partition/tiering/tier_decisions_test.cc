@@ -54,6 +54,14 @@ TEST(TierDecisionsTest, ASegmentWaitsForItsTransactionsAndForOneOfTheLags) {
   EXPECT_EQ(NextUpload(local, TensState(0, 30), Offset(40), TopicConfig(), 0), nullptr);
 }
 
+TEST(TierDecisionsTest, SegmentsThatAreDeletedBeforeTheirUploadCountForThePosition) {
+  const std::vector<SegmentInfo> local = LocalTens(0, 4);
+  EXPECT_EQ(AfterDeletion(TensState(0, 10), local, Offset(5)).end_position, 100);
+  const TierState state = AfterDeletion(TensState(0, 10), local, Offset(35));
+  EXPECT_EQ(state.start, Offset(35));
+  EXPECT_EQ(state.end_position, RemoteTen(3).position);
+}
+
 TEST(TierDecisionsTest, AnUploadAddsTheEpochsThatHaveRecords) {
   const TermRows terms({{Term(1), LogIndex(1), Offset(0)},
                         {Term(2), LogIndex(9), Offset(14)},

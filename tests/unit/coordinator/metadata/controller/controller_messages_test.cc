@@ -75,6 +75,7 @@ TEST(ControllerMessagesTest, RequestsStayWhatTheyAre) {
       CreatePartitions{{{"a", 5}, {"b", 3, {{{NodeId(1)}}}}}, true},
       AllocateProducerIds{1000},
       ForgetTieredTopic{TopicId::FromRaw("0123456789abcdef")},
+      ClaimRemoteStore{NodeId(2)},
       AlterQuotas{{{{{"user", "u"}, {"client-id", std::nullopt}}, {{"k", 1.5}, {"l"}}}}, true},
       UpdateFeatures{{{"f", 1, FeatureUpdateKind::kSafeDowngrade}}, true},
       DescribeQuorum{}};
