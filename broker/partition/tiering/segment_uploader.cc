@@ -10,6 +10,12 @@
 #include "storage/remote/store_identity.h"
 
 namespace garam {
+namespace {
+
+// While segments wait for their upload, one listing verifies all uploads of this interval.
+constexpr Duration kVerifyInterval = std::chrono::seconds(1);
+
+}  // namespace
 
 using storage::RemoteSegment;
 using storage::SegmentInfo;
@@ -96,11 +102,12 @@ void SegmentUploader::Step() {
   if (!cleaner_.is_store_checked() || writer_.HasUncommittedStart()) return;
   const TierState& state = *context_.state();
   const std::vector<SegmentInfo> local = context_.log().Segments();
+  const SegmentInfo* const next = FindNextUpload(local);
+  if (next != nullptr && context_.now() < verify_at_ && Upload(*next)) return;
   if (const std::optional<RetentionStep> step = DecideLocalRetention(local)) {
     const Offset limit = AfterLocalDeletion(state, local, step->start).local_start;
     if (limit > state.local_start) return Verify(limit);
   }
-  const SegmentInfo* const next = FindNextUpload(local);
   if (next == nullptr || !Upload(*next)) task_.OnIdle();
 }
 
@@ -170,8 +177,10 @@ void SegmentUploader::Verify(Offset limit) {
       },
       [this, state, limit](const absl::StatusOr<std::vector<RemoteSegment>>& listed) {
         if (!listed.ok()) cleaner_.SurveyAgain();
-        task_.End(listed.ok() ? DeleteVerified(*state, *listed, limit) : listed.status(),
-                  "delete local segments");
+        const absl::Status status =
+            listed.ok() ? DeleteVerified(*state, *listed, limit) : listed.status();
+        if (task_.End(status, "delete local segments"))
+          verify_at_ = context_.now() + kVerifyInterval;
       });
 }
 

@@ -52,6 +52,7 @@ class SegmentUploader {
   RemoteCleaner& cleaner_;
   bool is_disk_low_ = false;
   MonoTime space_freed_at_{};  // After an outage, the deleted files stay until then.
+  MonoTime verify_at_{};
   TierTask task_;
   GaugePart lag_bytes_;
   GaugePart lag_segments_;

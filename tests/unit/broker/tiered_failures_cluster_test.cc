@@ -243,6 +243,17 @@ TEST_F(TieredFailuresTest, ReadersOfAMissingObjectDoNotKeepTheLeaderListingMarke
   EXPECT_LE(surveys, 1 + (cluster_.clock().Mono() - began) / Millis(1000));
 }
 
+TEST_F(TieredFailuresTest, TheUploadsAfterAnOutageShareTheirListings) {
+  settings_.page_keys = 1000;
+  Start();
+  FailAll();
+  Write(120);
+  Heal();
+  bucket_.calls.clear();
+  AwaitLocalStart(108);
+  EXPECT_LT(bucket_.calls[Call::kList], bucket_.calls[Call::kPut]);
+}
+
 TEST_F(TieredFailuresTest, DisablingDoesNotWaitForListings) {
   Start();
   Write(20);
