@@ -27,7 +27,6 @@ TierState SampleState() {
           Offset(40),
           7000,
           99,
-          Term(4),
           TermRows({{Term(3), LogIndex(1), Offset(0)}, {Term(5), LogIndex(30), Offset(25)}})};
 }
 
@@ -69,7 +68,6 @@ TEST(TierStateTest, ThePayloadBeginsWithTheLocalLogStart) {
             "0000000000000028"
             "0000000000001b58"
             "0000000000000063"
-            "00000004"
             "00000003"
             "0000000000000001"
             "0000000000000000"
