@@ -83,14 +83,28 @@ void LogCopy::OnManifest(absl::StatusOr<CopyReply> reply) {
     return End(absl::OkStatus());
   }
   snapshot_ = std::move(reply->snapshot);
-  LogInfo("{}: copying entries {} to {} from broker {}", replica_.name(),
-          replica_.core().last_index().value() + 1, manifest->last_index().value(), from_.value());
+  if (MustFreeSpace(*manifest)) {
+    *manifest = storage::WithoutSegments(*std::move(manifest));
+    LogWarn("{}: the disk is full; deleting the local segments, which broker {} has deleted",
+            replica_.name(), from_.value());
+  } else {
+    LogInfo("{}: copying entries {} to {} from broker {}", replica_.name(),
+            replica_.core().last_index().value() + 1, manifest->last_index().value(),
+            from_.value());
+  }
   InPool<absl::StatusOr<InstallPtr>>(
       [&files = shard_.log_env().fs, dir = replica_.log().dir(), manifest = *std::move(manifest),
        own = replica_.log().MakeManifest().segments] {
         return storage::SegmentInstall::Begin(files, dir, manifest, own);
       },
       [this](absl::StatusOr<InstallPtr> install) { OnBegun(std::move(install)); });
+}
+
+// A copy needs space beside the log that it replaces. If the leader has deleted all of that log, an
+// empty one replaces it first.
+bool LogCopy::MustFreeSpace(const storage::Manifest& manifest) const {
+  return lacked_space_ && !manifest.segments.empty() &&
+         replica_.core().last_index() + 1 < manifest.segments.front().header.base_index;
 }
 
 void LogCopy::OnBegun(absl::StatusOr<InstallPtr> install) {
@@ -158,6 +172,7 @@ void LogCopy::Install() {
 void LogCopy::End(const absl::Status& status) {
   ReleaseSlot();
   under_way_ = false;
+  lacked_space_ = storage::IsDiskFull(status);
   install_ = nullptr;
   snapshot_.clear();
   if (status.ok()) return;

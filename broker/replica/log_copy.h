@@ -44,6 +44,7 @@ class LogCopy final : public std::enable_shared_from_this<LogCopy> {
   template <class Result>
   void InPool(std::function<Result()> work, absl::AnyInvocable<void(Result) &&> then);
   void OnManifest(absl::StatusOr<CopyReply> reply);
+  bool MustFreeSpace(const storage::Manifest& manifest) const;
   void OnBegun(absl::StatusOr<InstallPtr> install);
   void Next();
   void AskForPiece(const storage::SegmentInstall::Piece& piece);
@@ -60,6 +61,7 @@ class LogCopy final : public std::enable_shared_from_this<LogCopy> {
   bool busy_ = false;           // The pool or the log works for this.
   CopySlots* slots_ = nullptr;  // Set while this holds one of them.
   bool is_urgent_ = false;      // From the leader's last response.
+  bool lacked_space_ = false;   // The last attempt failed because the disk was full.
   bool stopped_ = false;
   Task quiet_;
   std::string snapshot_;

@@ -145,6 +145,8 @@ void Replica::Step(NodeId from, raft::Message message) {
 // append that follows them. The core rejects it, and the leader sends the batches again at once.
 bool Replica::Postpone(NodeId from, raft::Append& append) {
   if (append.term != core_->term() || from != core_->leader()) return false;
+  // The core rejects an append that cannot follow this log, and starts a copy.
+  if (core_->last_index() + 1 < append.leader_first) return false;
   const bool follows_dropped = postponed_ && append.prev_index > core_->last_index();
   if (!follows_dropped && !HasBatch(append.entries)) return false;
   if (!failed_ && !held_ && shard_.tail_memory().AdmitAppend(group_)) return false;

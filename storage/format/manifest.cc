@@ -1,5 +1,6 @@
 #include "storage/format/manifest.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "common/byte_codec.h"
@@ -82,6 +83,27 @@ bool HangsTogether(const Manifest& manifest) {
 }
 
 }  // namespace
+
+// The entry of the tier state is in the omitted segments or after them, and restores the state.
+Manifest WithoutSegments(Manifest manifest) {
+  if (manifest.segments.empty()) return manifest;
+  const std::vector<ManifestSegment> omitted = std::exchange(manifest.segments, {});
+  manifest.next = omitted.front().header;
+  manifest.start_offset = std::min(manifest.start_offset, manifest.next.base_offset);
+  manifest.terms.TruncateFrom(manifest.next.base_index);
+  if (manifest.configuration) {
+    manifest.configuration->index = std::min(manifest.configuration->index, manifest.last_index());
+  }
+  if (!manifest.tier) return manifest;
+  TierState& tier = *manifest.tier;
+  for (const ManifestSegment& segment : omitted) {
+    if (segment.footer.next_offset > tier.end) break;
+    tier.end_position = std::max<int64_t>(0, tier.end_position - segment.size_bytes);
+  }
+  tier.epochs.TruncateFrom(manifest.next.base_index);
+  tier.LimitOffsets(manifest.next.base_offset);
+  return manifest;
+}
 
 std::string EncodeManifest(const Manifest& manifest) {
   std::string bytes;

@@ -43,6 +43,9 @@ struct Manifest {
   friend bool operator==(const Manifest&, const Manifest&) = default;
 };
 
+// The manifest of an empty log that begins where the log of `manifest` does.
+Manifest WithoutSegments(Manifest manifest);
+
 std::string EncodeManifest(const Manifest& manifest);
 // kStorage when the bytes are damaged or do not hang together, kUnsupportedVersion when they are of
 // a newer format.

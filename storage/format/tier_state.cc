@@ -44,6 +44,10 @@ void TierState::AdvanceStart(Offset to) {
   epochs = TermRows(std::vector<TermRow>(first, rows.end()));
 }
 
+void TierState::LimitOffsets(Offset log_end) {
+  for (Offset* offset : {&start, &local_start, &end}) *offset = std::min(*offset, log_end);
+}
+
 TermRows TierState::EpochsWith(const TermRows& local) const {
   TermRows all = epochs;
   for (const TermRow& row : local.rows()) {

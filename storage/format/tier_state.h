@@ -26,6 +26,8 @@ struct TierState {
 
   // Raises the log start offset, and the offsets that must not be below it.
   void AdvanceStart(Offset to);
+  // Lowers the offsets that are above the end of a shorter log.
+  void LimitOffsets(Offset log_end);
   // The leader epochs of the remote records, and then those of the log.
   TermRows EpochsWith(const TermRows& local) const;
   // Whether some records are only in the object store.

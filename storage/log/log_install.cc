@@ -22,10 +22,7 @@ Manifest Log::MakeManifest() const {
   if (tier_ != nullptr && !Mutated(Mutation::kTierNotCopied)) {
     // DeleteRecords may have passed the sealed segments. The follower gets that entry later.
     manifest.tier = *tier_;
-    for (Offset* offset :
-         {&manifest.tier->start, &manifest.tier->local_start, &manifest.tier->end}) {
-      *offset = std::min(*offset, manifest.next.base_offset);
-    }
+    manifest.tier->LimitOffsets(manifest.next.base_offset);
   }
   manifest.terms = *terms_;
   manifest.terms.TruncateFrom(manifest.next.base_index);

@@ -10,6 +10,7 @@
 #include "common/status.h"
 #include "storage/log/hard_state_store.h"
 #include "storage/log/log_rows.h"
+#include "tests/unit/broker/full_disk.h"
 #include "tests/unit/broker/test_cluster.h"
 
 namespace garam {
@@ -350,6 +351,26 @@ TEST_F(DiskTest, AFullDiskRefusesAndIsUsedAgainWhenItHasSpace) {
     return cluster().Produce("t", "later", &later) &&
            cluster().RunUntil([&] { return later.has_value(); }, 500);
   }));
+}
+
+TEST_F(DiskTest, AFullFollowerDeletesItsLogOnlyIfTheLeaderHasDeletedAllOfIt) {
+  Fill(3);
+  const NodeId node = Follower();
+  const std::string oldest = cluster().SegmentsOf(node, "t").front();
+  cluster().files(node).SetFaults(storage::NoSpaceUntilASegmentIsDeleted());
+  for (int i = 0; i < 2 * kRecords; ++i) ASSERT_TRUE(Produce());
+  ASSERT_TRUE(cluster().DeleteRecords("t", Offset(kRecords - 1)));
+  cluster().RunUntil([] { return false; }, 5000);
+  EXPECT_EQ(cluster().SegmentsOf(node, "t").front(), oldest);
+
+  const Offset start(2 * kRecords + 1);
+  ASSERT_TRUE(cluster().DeleteRecords("t", start));
+  ASSERT_TRUE(
+      cluster().RunUntil([&] { return cluster().SegmentsOf(node, "t").front() != oldest; }));
+  ASSERT_TRUE(HasFullIsr());
+  ASSERT_TRUE(cluster().LetLead("t", node));
+  EXPECT_THAT(cluster().ReadAll("t", start), SizeIs(kRecords - 1));
+  EXPECT_EQ(ErrcOf(ReadOn(node, start - 1)), Errc::kOffsetOutOfRange);
 }
 
 // No space in any folder whose path contains this.

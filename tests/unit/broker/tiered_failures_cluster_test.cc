@@ -1,4 +1,5 @@
 // Tiered storage while the object store, a leader or an object fails.
+#include "tests/unit/broker/full_disk.h"
 #include "tests/unit/broker/tiered_cluster.h"
 
 namespace garam {
@@ -210,6 +211,22 @@ TEST_F(TieredFailuresTest, TheDiskOfAStoppedFollowerDoesNotPauseProducers) {
   cluster_.Kill(Follower());
   RunFor(2000);
   Write(1);
+}
+
+TEST_F(TieredFailuresTest, AFollowerWithAFullDiskDeletesTheSegmentsThatAreRemote) {
+  Start();
+  FailAll();
+  Write(20);
+  const NodeId follower = Follower();
+  cluster_.files(follower).SetFaults(storage::NoSpaceUntilASegmentIsDeleted());
+  Write(30);
+  ASSERT_TRUE(cluster_.RunUntil([&] { return cluster_.IsrOf("t").size() == 2; }, 60'000));
+  Heal();
+  AwaitLocalStart(36);
+  ASSERT_TRUE(cluster_.RunUntil([&] { return cluster_.IsrOf("t").size() == 3; }));
+  EXPECT_EQ(*On(follower)->replica().log().tier(), *Leader()->replica().log().tier());
+  ASSERT_TRUE(cluster_.LetLead("t", follower));
+  ExpectRecords(0, 50);
 }
 
 TEST_F(TieredFailuresTest, ANearlyFullDiskOverridesTheCopyLag) {

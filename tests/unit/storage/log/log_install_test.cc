@@ -219,6 +219,26 @@ TEST_F(LogInstallTest, ASnapshotStandsForALogWithoutSegments) {
   EXPECT_EQ(log_->last_index(), LogIndex(100));
 }
 
+TEST_F(LogInstallTest, AManifestWithoutItsSegmentsCountsNoneOfThemAsUploaded) {
+  MakeLeader();
+  const ManifestSegment second = manifest_.segments[1];
+  manifest_.segments.erase(manifest_.segments.begin());
+  manifest_.start_offset = second.header.base_offset;
+  manifest_.tier = {.mode = TierState::Mode::kOn,
+                    .local_start = second.header.base_offset,
+                    .end = second.footer.next_offset,
+                    .end_position = 1000 + second.size_bytes,
+                    .epochs = manifest_.terms};
+  const absl::StatusOr<Manifest> empty = DecodeManifest(EncodeManifest(WithoutSegments(manifest_)));
+  ASSERT_TRUE(empty.ok()) << empty.status();
+  EXPECT_TRUE(empty->segments.empty());
+  EXPECT_EQ(empty->next, second.header);
+  EXPECT_EQ(empty->configuration->payload, "members");
+  EXPECT_EQ(empty->tier->end, second.header.base_offset);
+  EXPECT_EQ(empty->tier->end_position, 1000);
+  EXPECT_THAT(empty->tier->epochs.rows(), ElementsAre(manifest_.terms.rows().front()));
+}
+
 TEST_F(LogInstallTest, SegmentsThatTheLogHasAreNotFetched) {
   MakeLeader();
   Open();
