@@ -56,8 +56,8 @@ void Block::ForEachBatch(
   }
 }
 
-std::vector<Bytes> Block::Read(Offset from, Offset end, size_t bytes_max,
-                               bool is_first_whole) const {
+std::vector<Bytes> Block::Read(Offset from, Offset end, size_t bytes_max, bool is_first_whole,
+                               absl::FunctionRef<Bytes(const Bytes&)> take) const {
   std::vector<std::pair<size_t, size_t>> found;  // Positions and sizes.
   size_t total = 0;
   ForEachBatch(from, end, [&](const RecordBatchView& batch, size_t position) {
@@ -68,11 +68,10 @@ std::vector<Bytes> Block::Read(Offset from, Offset end, size_t bytes_max,
   });
   if (found.empty()) return {};
   const size_t begin = found.front().first;
-  const Bytes copy =
-      Bytes::Copy(bytes_.view().substr(begin, found.back().first + found.back().second - begin));
+  const Bytes part = take(bytes_.Slice(begin, found.back().first + found.back().second - begin));
   std::vector<Bytes> batches;
   batches.reserve(found.size());
-  for (const auto& [position, size] : found) batches.push_back(copy.Slice(position - begin, size));
+  for (const auto& [position, size] : found) batches.push_back(part.Slice(position - begin, size));
   return batches;
 }
 

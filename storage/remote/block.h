@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <vector>
 
@@ -25,10 +26,11 @@ class Block {
   // The aborted transactions that overlap the block.
   const std::vector<AbortedTransaction>& aborted() const { return aborted_; }
 
-  // Copies whole batches, from the one that has `from`, up to `end` and `bytes_max`. With
-  // `is_first_whole`, the first may exceed `bytes_max`. A slice would keep the block in memory for
-  // as long as a client takes to receive it.
-  std::vector<Bytes> Read(Offset from, Offset end, size_t bytes_max, bool is_first_whole) const;
+  // Returns whole batches, from the one that has `from`, up to `end` and `bytes_max`. With
+  // `is_first_whole`, the first may exceed `bytes_max`. They are slices of what `take` returns for
+  // the part of the block that has them: either a copy, or bytes that keep the block in memory.
+  std::vector<Bytes> Read(Offset from, Offset end, size_t bytes_max, bool is_first_whole,
+                          absl::FunctionRef<Bytes(const Bytes&)> take = std::identity()) const;
   // The first batch with records in [from, end) whose largest timestamp is at least `timestamp_ms`.
   std::optional<Bytes> FindByTimestamp(int64_t timestamp_ms, Offset from, Offset end) const;
   // The largest timestamp of the batches that end above `from`; -1 if there is none.

@@ -105,7 +105,9 @@ absl::Status RemoteFetches::Read(const ReadSpec& spec, Offset end, ReadResult& r
     miss->second.report_at = context_.now() + kMissReportInterval;
     return RemoteReadError();
   }
-  result.batches = block->Read(spec.from, end, spec.bytes_max, spec.first_batch_whole);
+  result.batches = block->Read(
+      spec.from, end, spec.bytes_max, spec.first_batch_whole,
+      [&](const Bytes& part) { return context_.remote->ForResponse(part, block->info().size); });
   if (result.batches.empty()) return absl::OkStatus();
   for (const Bytes& batch : result.batches) result.bytes += batch.size();
   const Offset next = RecordBatchView(result.batches.back().data()).next_offset();

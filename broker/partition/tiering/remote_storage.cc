@@ -12,14 +12,32 @@ namespace garam {
 namespace {
 
 constexpr size_t kRemoteIndexShare = 8;
+constexpr size_t kRemoteResponseShare = 16;
 constexpr Duration kRemoteWarningInterval = std::chrono::seconds(10);
 
 }  // namespace
 
 RemoteStorage::RemoteStorage(Env env)
     : env_(std::move(env)),
-      block_memory_(env_.memory_bytes - env_.memory_bytes / kRemoteIndexShare),
-      index_memory_(env_.memory_bytes / kRemoteIndexShare) {}
+      block_memory_(env_.memory_bytes - env_.memory_bytes / kRemoteIndexShare -
+                    env_.memory_bytes / kRemoteResponseShare),
+      index_memory_(env_.memory_bytes / kRemoteIndexShare),
+      response_memory_(env_.memory_bytes / kRemoteResponseShare) {}
+
+Bytes RemoteStorage::ForResponse(const Bytes& part, size_t block_bytes) {
+  struct SharedBlock {
+    std::shared_ptr<RemoteStorage> budget_owner;
+    MemoryBudget::Charge charge;
+    Bytes part;
+  };
+  MemoryBudget::Charge charge;
+  if (block_bytes > response_memory_.bytes_max() ||
+      !response_memory_.TryCharge(block_bytes, charge)) {
+    return Bytes::Copy(part.view());
+  }
+  return {std::make_shared<SharedBlock>(SharedBlock{shared_from_this(), std::move(charge), part}),
+          part.data(), part.size()};
+}
 
 void RemoteStorage::CheckStore(size_t shard, Executor& home, StatusDone done) {
   Run(

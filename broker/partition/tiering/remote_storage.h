@@ -56,6 +56,10 @@ class RemoteStorage : public std::enable_shared_from_this<RemoteStorage> {
   MemoryBudget& index_memory() { return index_memory_; }
   RemoteStatsRegistry& stats() { return stats_; }
 
+  // Returns `part` of a block, for a response. A slow client would keep the whole block in memory,
+  // so only a few responses share their blocks at a time, and the others get a copy.
+  Bytes ForResponse(const Bytes& part, size_t block_bytes);
+
   // Runs `work(store)` on a pool, and posts `then` with its result to `home`. Without a store, the
   // result is an error.
   template <class Work, class Then>
@@ -90,6 +94,7 @@ class RemoteStorage : public std::enable_shared_from_this<RemoteStorage> {
   const Env env_;
   MemoryBudget block_memory_;
   MemoryBudget index_memory_;
+  MemoryBudget response_memory_;
   RemoteStatsRegistry stats_;
   Mutex mutex_;
   MonoTime quiet_until_ ABSL_GUARDED_BY(mutex_){};

@@ -264,6 +264,22 @@ TEST_F(TieredClusterTest, ReadersTakeTurnsIfTheMemoryHoldsOneBlock) {
   EXPECT_EQ(served.size(), items.size());
 }
 
+TEST_F(TieredClusterTest, OnlyAFewUnsentResponsesShareTheirBlocks) {
+  settings_.cache_bytes = 16'000;
+  Start();
+  Write(20);
+  AwaitLocalStart(8);
+  const auto fetch = [this] { return FetchFrom(0)->batches.front(); };
+  std::vector<Bytes> unsent(20);
+  std::ranges::generate(unsent, fetch);
+  const char* const in_block = unsent.front().data();
+  EXPECT_THAT(std::ranges::count(unsent, in_block, &Bytes::data),
+              ::testing::AllOf(::testing::Gt(1), ::testing::Lt(5)));
+  EXPECT_EQ(unsent.back().view(), unsent.front().view());
+  unsent.clear();
+  EXPECT_EQ(fetch().data(), in_block);
+}
+
 TEST_F(TieredClusterTest, TheBlocksOfAReaderThatHasLeftDoNotDelayOthers) {
   settings_.cache_bytes = 600;
   Start();
