@@ -60,6 +60,7 @@ absl::StatusOr<const client::Record*> RecordPrinter::Next() {
     ASSIGN_OR_RETURN(record, consumer_.Poll(kStopCheckInterval));
     if (record != nullptr) return record;
     RETURN_IF_ERROR(limits_.CheckIdle(begin));
+    if (limits_.on_idle) limits_.on_idle(steady_clock::now() - begin);
   }
   return nullptr;
 }

@@ -22,6 +22,7 @@
 #include "client/admin/cluster_view.h"
 #include "client/admin/group_offsets.h"
 #include "client/rdkafka/consumer.h"
+#include "common/clock.h"
 #include "common/status.h"
 
 namespace garam::cli {
@@ -91,6 +92,8 @@ class EndTracker {
     reached_[{topic, partition}] = offset;
   }
   bool AreAllReached() const { return expected_ && reached_.size() >= *expected_; }
+  // Whether a partition is assigned and has not been read to its end.
+  bool IsBehind() const { return expected_ && !AreAllReached(); }
   // "events is empty, orders ends at offset 10"
   std::string Text() const;
 
@@ -112,6 +115,22 @@ std::string EndTracker::Text() const {
                         : fmt::format("{} ends at offsets {} to {}", topic, first, last));
   }
   return fmt::format("{}", fmt::join(texts, ", "));
+}
+
+// librdkafka repeats a failed fetch without a message. This warns once for each pause.
+auto StallWarning(Session& session, const EndTracker& ends) {
+  constexpr std::chrono::seconds kStalledAfter(5);
+  return [&, kStalledAfter, behind_since = Duration(), last = Duration(),
+          has_warned = false](Duration idle) mutable {
+    if (idle < std::exchange(last, idle) || !ends.IsBehind()) {
+      behind_since = idle;
+      has_warned = false;
+    }
+    if (idle - behind_since < kStalledAfter || std::exchange(has_warned, true)) return;
+    session.ShowWarning(
+        "The brokers are not returning the remaining records, and the consumer keeps retrying; "
+        "`garam health` shows the cause.");
+  };
 }
 
 // Local time with its UTC offset, in a format that --from accepts.
@@ -242,7 +261,8 @@ absl::StatusOr<int> Consume(Session& session) {
   RecordPrinter::Limits limits{
       .records = options.Number("count").value_or(-1),
       .is_over = [&] { return stopped != 0 || (stops_at_end && ends.AreAllReached()); },
-      .out_descriptor = STDOUT_FILENO};
+      .out_descriptor = STDOUT_FILENO,
+      .on_idle = StallWarning(session, ends)};
   RecordPrinter printer(*consumer, invocation.out, std::move(limits));
   const absl::Status status = printer.Run([&](const client::Record& record, std::string& out) {
     should_announce_wait = false;

@@ -1,10 +1,13 @@
 """Tiered topics on an object store that fails."""
 import concurrent.futures
+import select
 import shutil
+import signal
+import subprocess
 
 import pytest
 
-from support import tiering
+from support import garam_tools, tiering
 from support.cluster import await_line, eventually
 from support.object_stores import SECRET_KEY, MockS3, SeaweedFs
 from support.small_disks import give_small_disk, little_space
@@ -145,6 +148,38 @@ def test_producers_pause_before_the_disk_of_a_follower_is_full(make_cluster, sto
         store.start()
         tiering.await_local_start(cluster, TOPIC, 70)
         eventually(lambda: produce_error() == wire.NONE, what="the end of the pause", pause=0.1)
+
+
+def test_a_follower_with_a_full_disk_deletes_its_segments_once_they_are_remote(make_cluster, store):
+    cluster = make_cluster(3, {**tiering.PROMPT, **store.settings()})
+    for broker in cluster.brokers.values():
+        give_small_disk(broker)
+    cluster.start().create_topic(TOPIC, 1, configs=TIERED)
+    store.stop()
+    tiering.write(cluster, TOPIC, range(400))
+    follower = cluster[cluster.leader(TOPIC).node % 3 + 1]
+    follower.signal(signal.SIGSTOP)  # Producers would pause for a replica in the ISR.
+    tiering.write(cluster, TOPIC, range(400, 500))
+    with little_space(follower, 3):
+        follower.signal(signal.SIGCONT)
+        await_line(follower, "the replica rejects writes")
+        store.start()
+        await_line(follower, "deleting the local segments, which broker")
+        cluster.wait_whole(TOPIC)
+    assert tiering.read(cluster, TOPIC, 500) == list(range(500))
+
+
+def test_garam_consume_warns_while_it_gets_no_remote_records(alone, store):
+    store.stop()
+    command = [garam_tools.program(), "consume", TOPIC, "--count", "1", "--brokers", alone.bootstrap()]
+    with subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True) as consumer:
+        try:
+            assert select.select([consumer.stderr], [], [], 60)[0], "no warning"
+            assert "not returning the remaining records" in consumer.stderr.readline()
+            store.start()
+            assert consumer.wait(60) == 0
+        finally:
+            consumer.kill()
 
 
 def test_brokers_with_private_directories_upload_to_only_one_of_them(make_cluster, tmp_path):
