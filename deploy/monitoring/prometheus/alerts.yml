@@ -46,6 +46,7 @@ groups:
       # After the first `or`: a firing alert continues while an outage keeps such a partition from growing.
       # After the second: it continues, with the value -1, while an outage hides the lag.
       # After the third: the same, if the outage hides the lag of only some partitions.
+      # After the fourth: the same, while the object store hides the age of a tiered topic's records.
       # After the last: the same, for 30 s, while the series move to another coordinator.
       - alert: GroupFallsBehind
         expr: >-
@@ -66,6 +67,9 @@ groups:
           < on (topic) group_left () count by (topic) (max by (topic, partition) (kafka_cluster_partition_underminisr))
           and on (topic) (max_over_time(kafka_cluster_partition_underminisr[1m]) > 0
           or (kafka_cluster_partition_underminisr and on () max_over_time(garam_disk_degraded{cause="hung"}[1m]) > 0)))
+          or (-max by (group, topic) (ALERTS{alertname="GroupFallsBehind", alertstate="firing"})
+          and on (group, topic) (garam_group_lag_records > 0 unless (garam_group_lag_seconds and deriv(garam_group_lag_seconds[1m])))
+          and on (topic) max_over_time(garam_remote_failing_operations[1m]))
           or (-max by (group, topic) (ALERTS{alertname="GroupFallsBehind", alertstate="firing"})
           unless on (group, topic) (garam_group_lag_seconds and deriv(garam_group_lag_seconds[1m]))
           and on (group, topic) count_over_time(garam_group_lag_seconds[30s]))

@@ -254,6 +254,17 @@ tests:
     promql_expr_test:
       - {expr: *behind, eval_time: 4m, exp_samples: [{labels: '{}', value: 2}]}
 
+  - name: a missing object hides the time lag of one partition, until the group skips it
+    interval: 5s
+    input_series:
+      - {series: 'garam_group_lag_seconds{group="g", topic="t", partition="0"}', values: "100+5x24 stale _x34 0x9"}
+      - {series: 'garam_group_lag_records{group="g", topic="t", partition="0"}', values: "9x59 0x9"}
+      - {series: 'garam_group_lag_seconds{group="g", topic="t", partition="1"}', values: "0x69"}
+      - {series: 'garam_remote_failing_operations{topic="t"}', values: "0x24 1x44"}
+    promql_expr_test:
+      - {expr: *behind, eval_time: 4m, exp_samples: [{labels: '{}', value: 1}]}
+      - {expr: *behind, eval_time: 315s}
+
   - name: the store fails, and the new leader's first attempt takes 40 s; another topic has one failed attempt
     interval: 5s
     input_series:
