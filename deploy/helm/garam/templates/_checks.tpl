@@ -229,8 +229,9 @@
     {{- fail "Garam does not encrypt objects: remove rsm.config.encryption.enabled, and use the bucket's default encryption" -}}
   {{- end -}}
   {{- $hasVariable := toJson $.Values.extraEnv | regexMatch "\"AWS_(ACCESS_KEY_ID|WEB_IDENTITY_TOKEN_FILE|SHARED_CREDENTIALS_FILE|CONFIG_FILE)\"" -}}
-  {{- if not (or .existingSecret $.Values.serviceAccountAnnotations $hasKey $hasVariable) -}}
-    {{- fail "tieredStorage needs credentials, because brokers do not use the node's role: set tieredStorage.existingSecret, or serviceAccountAnnotations for a web identity" -}}
+  {{- $hasRole := keys ($.Values.serviceAccountAnnotations | default dict) | toJson | regexMatch "/role-arn\"" -}}
+  {{- if not (or .existingSecret $hasRole $hasKey $hasVariable) -}}
+    {{- fail "tieredStorage needs credentials, because brokers do not use the node's role: set tieredStorage.existingSecret, or eks.amazonaws.com/role-arn in serviceAccountAnnotations" -}}
   {{- end -}}
 {{- else if or .bucket .prefix .region .endpoint .existingSecret -}}
   {{- fail "the values of tieredStorage need tieredStorage.enabled=true" -}}
