@@ -6,6 +6,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "common/logging.h"
 #include "security/http/run_on_thread.h"
 #include "security/sasl/scram_keys.h"
 #include "security/sasl/text.h"
@@ -78,7 +79,12 @@ absl::Status DirectoryStore::Open(const StoreSettings& settings) {
     directory.OpenRoot().IgnoreError();  // It records the root's identity.
     return absl::StatusOr<std::error_code>(error);
   };
-  const std::error_code error = RunWithin(kDirectoryOpenTimeout, open).value_or(std::error_code());
+  const absl::StatusOr<std::error_code> opened = RunWithin(kDirectoryOpenTimeout, open);
+  if (!opened.ok()) {
+    LogWarn("cannot open {}, and will retry: {}", sasl::Excerpt(settings.root),
+            std::string(opened.status().message()));
+  }
+  const std::error_code error = opened.value_or(std::error_code());
   if (!error) return absl::OkStatus();
   return sasl::InvalidSetting(fmt::format("cannot create the store's directory {}: {}",
                                           sasl::Excerpt(settings.root), error.message()));

@@ -11,7 +11,7 @@ namespace {
 
 constexpr Duration kLowDiskInterval = Millis(100);
 
-bool IsNearlyFull(const storage::FileSystem::Space& space) {
+bool IsLowDisk(const storage::FileSystem::Space& space) {
   constexpr int64_t kMarginMax = int64_t{2} << 30;
   constexpr int64_t kMarginDivisor = 16;
   return space.usable_bytes < storage::KeptFreeBytes(space.total_bytes) +
@@ -79,7 +79,7 @@ void TieringWatch::Measure() {
       options_.files.SpaceOf(options_.directory);
   const MutexLock lock(mutex_);
   measure_at_ = options_.clock.Mono() + kLowDiskInterval;
-  if (space.ok()) SetDisk(options_.self, IsNearlyFull(*space));
+  if (space.ok()) SetDisk(options_.self, IsLowDisk(*space));
 }
 
 void TieringWatch::SetDisk(NodeId node, bool is_low) {
