@@ -85,8 +85,10 @@ void LogCopy::OnManifest(absl::StatusOr<CopyReply> reply) {
   snapshot_ = std::move(reply->snapshot);
   if (MustFreeSpace(*manifest)) {
     *manifest = storage::WithoutSegments(*std::move(manifest));
-    LogWarn("{}: the disk is full; deleting the local segments, which broker {} has deleted",
-            replica_.name(), from_.value());
+    LogWarn(
+        "{}: the disk is full, and broker {} has deleted all entries of this log; trying to empty "
+        "it",
+        replica_.name(), from_.value());
   } else {
     LogInfo("{}: copying entries {} to {} from broker {}", replica_.name(),
             replica_.core().last_index().value() + 1, manifest->last_index().value(),

@@ -57,10 +57,10 @@ absl::StatusOr<const client::Record*> RecordPrinter::Next() {
   if (!text_.empty() && !Print()) return CannotWrite();
   const auto begin = steady_clock::now();
   while (!limits_.is_over()) {
+    if (limits_.on_idle) limits_.on_idle();
     ASSIGN_OR_RETURN(record, consumer_.Poll(kStopCheckInterval));
     if (record != nullptr) return record;
     RETURN_IF_ERROR(limits_.CheckIdle(begin));
-    if (limits_.on_idle) limits_.on_idle(steady_clock::now() - begin);
   }
   return nullptr;
 }

@@ -23,8 +23,8 @@ class RecordPrinter {
     std::function<bool()> is_over;
     // The descriptor behind `out`. It is polled to detect a closed pipe while no records arrive.
     int out_descriptor = -1;
-    // Optional. It is called regularly while no records arrive, with the time since the last one.
-    std::function<void(std::chrono::steady_clock::duration)> on_idle{};
+    // Optional. It is called whenever the consumer has no further record.
+    std::function<void()> on_idle{};
 
     // The error of Run, if any, for a consumer that has had no record `since` that time.
     absl::Status CheckIdle(std::chrono::steady_clock::time_point since) const;

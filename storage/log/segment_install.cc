@@ -223,10 +223,13 @@ absl::Status CarryOutInstall(FileSystem& fs, KvStore& kv, RaftGroupId group,
   // Gone for good before the log may grow: what it has then must not be replaced.
   RETURN_IF_ERROR(fs.Remove(dir + kPlanFile));
   RETURN_IF_ERROR(fs.SyncDirectory(dir));
-  LogInfo("{}: installed a copy of the leader's log, entries {} to {}", dir,
-          manifest.segments.empty() ? manifest.next.base_index.value()
-                                    : manifest.segments.front().header.base_index.value(),
-          manifest.last_index().value());
+  if (manifest.segments.empty()) {
+    LogInfo("{}: installed an empty log that begins at entry {}", dir,
+            manifest.next.base_index.value());
+  } else {
+    LogInfo("{}: installed a copy of the leader's log, entries {} to {}", dir,
+            manifest.segments.front().header.base_index.value(), manifest.last_index().value());
+  }
   return absl::OkStatus();
 }
 

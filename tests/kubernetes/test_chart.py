@@ -151,6 +151,7 @@ MISTAKES = [
     ({"tieredStorage": STORE | {"bucket": ""}}, "needs a bucket"),
     ({"tieredStorage": STORE | {"region": ""}}, "a region or an endpoint"),
     ({"tieredStorage": BUCKET}, "needs credentials"),
+    ({"tieredStorage": BUCKET, "serviceAccountAnnotations": dict.fromkeys(ROLE, "")}, "needs credentials"),
     ({"tieredStorage": BUCKET, "serviceAccountAnnotations": {"example.com/team": "data"}}, "needs credentials"),
     ({"tieredStorage": STORE | {"bucket": "s3://history"}}, "/tieredStorage/bucket"),
     ({"tieredStorage": STORE | {"prefix": "a/../b"}}, "/tieredStorage/prefix"),

@@ -92,6 +92,9 @@ class EndTracker {
     reached_[{topic, partition}] = offset;
   }
   bool AreAllReached() const { return expected_ && reached_.size() >= *expected_; }
+  bool HasReached(const client::Record& record) const {
+    return reached_.contains({std::string(record.topic), record.partition});
+  }
   // Whether a partition is assigned and has not been read to its end.
   bool IsBehind() const { return expected_ && !AreAllReached(); }
   // "events is empty, orders ends at offset 10"
@@ -117,21 +120,37 @@ std::string EndTracker::Text() const {
   return fmt::format("{}", fmt::join(texts, ", "));
 }
 
-// librdkafka repeats a failed fetch without a message. This warns once for each pause.
-auto StallWarning(Session& session, const EndTracker& ends) {
-  constexpr std::chrono::seconds kStalledAfter(5);
-  return [&, kStalledAfter, behind_since = Duration(), last = Duration(),
-          has_warned = false](Duration idle) mutable {
-    if (idle < std::exchange(last, idle) || !ends.IsBehind()) {
-      behind_since = idle;
-      has_warned = false;
-    }
-    if (idle - behind_since < kStalledAfter || std::exchange(has_warned, true)) return;
-    session.ShowWarning(
+// librdkafka repeats a failed fetch without a message. This warns once for each time that the
+// partitions that have not reached their end stop returning records.
+class StallWarning {
+ public:
+  StallWarning(Session& session, const EndTracker& ends) : session_(session), ends_(ends) {}
+
+  void OnRecord(const client::Record& record) {
+    if (stalled_since_ && !ends_.HasReached(record)) Reset();
+  }
+  void OnIdle() {
+    constexpr std::chrono::seconds kStalledAfter(5);
+    if (!ends_.IsBehind()) return Reset();
+    const MonoTime now = SystemClock().Mono();
+    if (!stalled_since_) stalled_since_ = now;
+    if (now - *stalled_since_ < kStalledAfter || std::exchange(has_warned_, true)) return;
+    session_.ShowWarning(
         "The brokers are not returning the remaining records, and the consumer keeps retrying; "
         "`garam health` shows the cause.");
-  };
-}
+  }
+
+ private:
+  void Reset() {
+    stalled_since_.reset();
+    has_warned_ = false;
+  }
+
+  Session& session_;
+  const EndTracker& ends_;
+  std::optional<MonoTime> stalled_since_;
+  bool has_warned_ = false;
+};
 
 // Local time with its UTC offset, in a format that --from accepts.
 std::string TimeText(int64_t time_ms) {
@@ -258,14 +277,16 @@ absl::StatusOr<int> Consume(Session& session) {
     ends.Expect(plan.positions.size());
     RETURN_IF_ERROR(consumer->Assign(plan.positions));
   }
+  StallWarning stall(session, ends);
   RecordPrinter::Limits limits{
       .records = options.Number("count").value_or(-1),
       .is_over = [&] { return stopped != 0 || (stops_at_end && ends.AreAllReached()); },
       .out_descriptor = STDOUT_FILENO,
-      .on_idle = StallWarning(session, ends)};
+      .on_idle = [&stall] { stall.OnIdle(); }};
   RecordPrinter printer(*consumer, invocation.out, std::move(limits));
   const absl::Status status = printer.Run([&](const client::Record& record, std::string& out) {
     should_announce_wait = false;
+    stall.OnRecord(record);
     out += LineOf(session, decoder, record);
     return absl::OkStatus();
   });

@@ -69,7 +69,7 @@ groups:
           or (kafka_cluster_partition_underminisr and on () max_over_time(garam_disk_degraded{cause="hung"}[1m]) > 0)))
           or (-max by (group, topic) (ALERTS{alertname="GroupFallsBehind", alertstate="firing"})
           and on (group, topic) (garam_group_lag_records > 0 unless (garam_group_lag_seconds and deriv(garam_group_lag_seconds[1m])))
-          and on (topic) max_over_time(garam_remote_failing_operations[1m]))
+          and on (topic) max_over_time(garam_remote_failing_operations[1m]) > 0)
           or (-max by (group, topic) (ALERTS{alertname="GroupFallsBehind", alertstate="firing"})
           unless on (group, topic) (garam_group_lag_seconds and deriv(garam_group_lag_seconds[1m]))
           and on (group, topic) count_over_time(garam_group_lag_seconds[30s]))

@@ -164,7 +164,7 @@ def test_a_follower_with_a_full_disk_deletes_its_segments_once_they_are_remote(m
         follower.signal(signal.SIGCONT)
         await_line(follower, "the replica rejects writes")
         store.start()
-        await_line(follower, "deleting the local segments, which broker")
+        await_line(follower, "installed an empty log")
         cluster.wait_whole(TOPIC)
     assert tiering.read(cluster, TOPIC, 500) == list(range(500))
 

@@ -229,7 +229,7 @@
     {{- fail "Garam does not encrypt objects: remove rsm.config.encryption.enabled, and use the bucket's default encryption" -}}
   {{- end -}}
   {{- $hasVariable := toJson $.Values.extraEnv | regexMatch "\"AWS_(ACCESS_KEY_ID|WEB_IDENTITY_TOKEN_FILE|SHARED_CREDENTIALS_FILE|CONFIG_FILE)\"" -}}
-  {{- $hasRole := keys ($.Values.serviceAccountAnnotations | default dict) | toJson | regexMatch "/role-arn\"" -}}
+  {{- $hasRole := toJson $.Values.serviceAccountAnnotations | regexMatch "/role-arn\":\"[^\"]" -}}
   {{- if not (or .existingSecret $hasRole $hasKey $hasVariable) -}}
     {{- fail "tieredStorage needs credentials, because brokers do not use the node's role: set tieredStorage.existingSecret, or eks.amazonaws.com/role-arn in serviceAccountAnnotations" -}}
   {{- end -}}
