@@ -301,6 +301,9 @@ class DescriptorCache::CachedFile final : public File {
     return With(Effect::kNone, [](File& file) { return file.ModifiedMs(); });
   }
   bool IsOpen() override { return table_->IsOpen(*slot_); }
+  bool IsShared() override {
+    return IfOpen([](File& file) { return file.IsShared(); }, true);
+  }
   void Prefetch(int64_t position, size_t count) override {
     Advise([&](File& file) { file.Prefetch(position, count); });
   }

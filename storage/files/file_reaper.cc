@@ -84,7 +84,7 @@ bool FileReaper::FreePiece(FileSystem& fs, Victim& victim) {
   const absl::StatusOr<int64_t> size = victim.file->Size();
   // The kernel zeroes the rest of a page, or of a folio of up to 2 MiB, that a truncation splits. A
   // socket may still be sending those bytes (File::TrySend), so the new size is aligned.
-  if (size.ok() && *size > kPieceBytes &&
+  if (size.ok() && *size > kPieceBytes && !victim.file->IsShared() &&
       victim.file->Truncate((*size - 1) / kPieceBytes * kPieceBytes).ok()) {
     return false;
   }

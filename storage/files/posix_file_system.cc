@@ -12,6 +12,7 @@
 #include <cerrno>
 #include <chrono>
 #include <climits>
+#include <csignal>
 #include <filesystem>
 #include <system_error>
 
@@ -171,6 +172,17 @@ class PosixFile final : public File {
     struct stat about {};
     if (::fstat(fd_.get(), &about) != 0) return Error("stat");
     return int64_t{about.st_mtim.tv_sec} * 1000 + about.st_mtim.tv_nsec / 1'000'000;
+  }
+
+  // The kernel refuses a write lease while another descriptor is open. It signals the holder of a
+  // lease when the file is opened, so the signal is one that is ignored by default.
+  bool IsShared() override {
+    struct stat about {};
+    if (::fstat(fd_.get(), &about) != 0 || about.st_nlink > 0) return true;
+    if (::fcntl(fd_.get(), F_SETSIG, SIGURG) != 0) return false;
+    if (::fcntl(fd_.get(), F_SETLEASE, F_WRLCK) != 0) return errno == EAGAIN;
+    ::fcntl(fd_.get(), F_SETLEASE, F_UNLCK);
+    return false;
   }
 
   // POSIX_FADV_WILLNEED would not wait, and its small pages cost twice the CPU time.

@@ -4,9 +4,12 @@
 #include <gtest/gtest.h>
 
 #include <cerrno>
+#include <filesystem>
 
 #include "common/testing/fake_executor.h"
+#include "storage/files/posix_file_system.h"
 #include "storage/testing/fake_file_system.h"
+#include "tests/unit/storage/temporary_folder.h"
 
 namespace garam::storage {
 namespace {
@@ -172,6 +175,31 @@ TEST_F(FileReaperTest, AStopWaitsForWhatIsUnderWayAndLeavesTheRest) {
   Settle();
   EXPECT_TRUE(stopped);
   EXPECT_THAT(Left(), ElementsAre("d/b.deleted"));
+}
+
+TEST_F(FileReaperTest, OnlyAFileThatNothingElseRefersToIsTruncated) {
+  const TemporaryFolder folder;
+  PosixFileSystem files;
+  const auto make = [&](const std::string& name) {
+    std::shared_ptr<File> file = *files.Open(folder.path() + name, FileSystem::Mode::kCreate);
+    EXPECT_TRUE(file->Truncate(3 * kPiece).ok());
+    return file;
+  };
+  make("/linked");
+  std::filesystem::create_hard_link(folder.path() + "/linked", folder.path() + "/copy");
+  const std::shared_ptr<File> open = make("/open");
+  const std::shared_ptr<File> unused = make("/unused");
+  ASSERT_TRUE(files.Remove(folder.path() + "/unused").ok());
+  const std::string directory = folder.path();
+  FileReaper reaper({files, pool_, home_, clock_, nullptr, directory});
+  reaper.Reap(directory + "/linked", Duration());
+  reaper.Reap(directory + "/open", Duration());
+  reaper.Free(unused, {});
+  RunFor(10);
+  EXPECT_THAT(*files.List(directory), ElementsAre("copy"));
+  EXPECT_EQ(std::filesystem::file_size(directory + "/copy"), 3 * kPiece);
+  EXPECT_EQ(*open->Size(), 3 * kPiece);
+  EXPECT_EQ(*unused->Size(), kPiece);
 }
 
 }  // namespace
