@@ -71,9 +71,11 @@ absl::Status Log::Remove(FileSystem& fs, KvStore& kv, RaftGroupId group, const s
 absl::Status Log::GiveUp(FileSystem& fs, KvStore& kv, RaftGroupId group, const std::string& dir) {
   RETURN_IF_ERROR(LogRows(kv, group).RemoveAll());
   RETURN_IF_ERROR(fs.RemoveTree(AsideFolder(dir)));
-  RETURN_IF_ERROR(fs.RemoveTree(GivenUpPath(dir)));
-  absl::Status renamed = fs.Rename(dir, GivenUpPath(dir));
-  if (!renamed.ok() && !absl::IsNotFound(renamed)) return renamed;
+  // An earlier call may have failed after it renamed the directory.
+  if (!absl::IsNotFound(fs.List(dir).status())) {
+    RETURN_IF_ERROR(fs.RemoveTree(GivenUpPath(dir)));
+    RETURN_IF_ERROR(fs.Rename(dir, GivenUpPath(dir)));
+  }
   return fs.SyncDirectory(ParentOf(dir));
 }
 

@@ -21,6 +21,15 @@ absl::Status Damaged(const std::string& dir, const char* what) {
   return MakeError(Errc::kStorage, absl::StrCat(dir, kFileName, ": ", what));
 }
 
+absl::Status CheckGroup(const std::string& dir, const LogIdentity& found,
+                        const LogIdentity& identity) {
+  if (found.group == identity.group) return absl::OkStatus();
+  return MakeError(Errc::kStorage, absl::StatusCode::kAlreadyExists,
+                   absl::StrCat(dir, " holds the log of ", PartitionName(found), " (Raft ID ",
+                                found.group.value(), "), not of ", PartitionName(identity),
+                                " (Raft ID ", identity.group.value(), ")"));
+}
+
 }  // namespace
 
 std::string PartitionName(const LogIdentity& identity) {
@@ -62,15 +71,15 @@ absl::StatusOr<LogIdentity> ReadLogIdentity(FileSystem& fs, const std::string& d
   return identity;
 }
 
+absl::Status CheckNoOtherLog(FileSystem& fs, const std::string& dir, const LogIdentity& identity) {
+  const absl::StatusOr<LogIdentity> found = ReadLogIdentity(fs, dir);
+  if (found.ok()) return CheckGroup(dir, *found, identity);
+  return IsPassing(found.status()) ? found.status() : absl::OkStatus();
+}
+
 absl::Status ClaimFolder(FileSystem& fs, const std::string& dir, const LogIdentity& identity) {
   const absl::StatusOr<LogIdentity> found = ReadLogIdentity(fs, dir);
-  if (found.ok()) {
-    if (found->group == identity.group) return absl::OkStatus();
-    return MakeError(Errc::kStorage, absl::StatusCode::kAlreadyExists,
-                     absl::StrCat(dir, " holds the log of ", PartitionName(*found), " (Raft ID ",
-                                  found->group.value(), "), not of ", PartitionName(identity),
-                                  " (Raft ID ", identity.group.value(), ")"));
-  }
+  if (found.ok()) return CheckGroup(dir, *found, identity);
   if (!absl::IsNotFound(found.status())) return found.status();
   RETURN_IF_ERROR(fs.SyncDirectory(dir.substr(0, dir.rfind('/'))));
   return WriteLogIdentity(fs, dir, identity);

@@ -39,6 +39,9 @@ absl::Status WriteLogIdentity(FileSystem& fs, const std::string& dir, const LogI
 // kNotFound when `dir` has no such file: a folder whose making was cut short.
 absl::StatusOr<LogIdentity> ReadLogIdentity(FileSystem& fs, const std::string& dir);
 
+// kAlreadyExists if that file names another group. A missing or damaged file is no error.
+absl::Status CheckNoOtherLog(FileSystem& fs, const std::string& dir, const LogIdentity& identity);
+
 // Writes that file if it is missing, and makes `dir` itself durable before it. An error if the file
 // names another group.
 absl::Status ClaimFolder(FileSystem& fs, const std::string& dir, const LogIdentity& identity);

@@ -76,6 +76,7 @@ absl::Status Succeed(const storage::LogEnv& env, const ReplicaOpening& opening,
                      std::optional<LogIndex> previous) {
   const RaftGroupId group = opening.identity.group;
   storage::HardStateStore store(env.kv);
+  RETURN_IF_ERROR(storage::CheckNoOtherLog(env.fs, opening.folder, opening.identity));
   if (InheritsLog(opening.image, opening.here) && opening.image.recovery->empty) {
     return StartEmpty(env, opening);
   }
@@ -84,7 +85,8 @@ absl::Status Succeed(const storage::LogEnv& env, const ReplicaOpening& opening,
   // The log of an earlier replica of this group is removed, but only if a row identifies it as
   // such. A log without a row may be the only copy, so the new replica takes it over.
   if (!previous || InheritsLog(opening.image, opening.here)) return absl::OkStatus();
-  RETURN_IF_ERROR(store.SaveSince(group, *previous + 1));
+  // The value marks the earlier replica as gone, and stays the same if this attempt is repeated.
+  RETURN_IF_ERROR(store.SaveSince(group, opening.here.since - 1));
   RETURN_IF_ERROR(
       KeepMoved(env, opening.identity, storage::AsideFolder(opening.folder), *previous));
   // The earlier replica's log was to be kept, but could not be renamed.
@@ -139,13 +141,15 @@ absl::Status RemoveReplicaFiles(const storage::LogEnv& env, const storage::LogId
   if (why == LeaveReason::kRecovered) return absl::OkStatus();
   storage::HardStateStore store(env.kv);
   const bool is_moved = why == LeaveReason::kMoved || why == LeaveReason::kStranded;
-  // First: an older image, after a loss of power, must not make a voter of what is left.
-  absl::Status removed = is_moved ? store.SaveSince(identity.group, since + 1) : absl::OkStatus();
+  // This row keeps a later replica from deleting the log, if it is not renamed here.
+  absl::Status removed = why == LeaveReason::kStranded
+                             ? store.SaveUnflushed({identity.group}, storage::kDamagedLog)
+                             : absl::OkStatus();
+  // An older image, after a loss of power, must not make a voter of what is left.
+  if (removed.ok() && is_moved) removed = store.SaveSince(identity.group, since + 1);
   // GiveUp deletes the directories that are not renamed here, and syncs the new names.
   if (removed.ok() && why == LeaveReason::kStranded) {
     removed = KeepMoved(env, identity, folder, since);
-    // This row keeps a later replica from deleting the log.
-    if (!removed.ok()) RETURN_IF_ERROR(store.SaveUnflushed({identity.group}, storage::kDamagedLog));
   }
   if (removed.ok() && is_moved) {
     removed = KeepMoved(env, identity, storage::AsideFolder(folder), since);

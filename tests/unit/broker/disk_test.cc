@@ -457,6 +457,8 @@ TEST_F(DiskTest, AMoveKeepsTheFilesOfADamagedLogThatCouldNotBeSetAside) {
   const NodeId node = Follower();
   DamageAndFailToSetAside(node);
   ASSERT_TRUE(cluster().Move("t", {cluster().LeaderOf("t")}));
+  cluster().RunUntil([] { return false; }, 3000);
+  cluster().rows(node).SetFaults(nullptr);
   EXPECT_TRUE(cluster().RunUntil([&] { return cluster().core(node).cluster_problem().empty(); }));
   EXPECT_THAT(*cluster().files(node).List("/data"), Contains(HasSubstr(".moved_")));
 }
