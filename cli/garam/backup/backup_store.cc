@@ -93,6 +93,7 @@ absl::Status CheckHasMatchingTopic(const backup::StoredCluster& cluster,
 
 const char* NameOfCause(MissingCause cause) {
   if (cause == MissingCause::kNotTiered) return "not_tiered";
+  if (cause == MissingCause::kAbandoned) return "abandoned";
   return cause == MissingCause::kNotUploaded ? "not_uploaded" : "missing";
 }
 
@@ -157,6 +158,10 @@ boost::json::object ReportMissing(const backup::StoredCluster& cluster, int64_t 
     } else if (cause == MissingCause::kNotUploaded) {
       meter.Warn(fmt::format("{}-{} lacks offsets {} to {}, which were not uploaded", topic,
                              partition, offsets.from, offsets.to - 1));
+    } else if (cause == MissingCause::kAbandoned) {
+      meter.Warn(fmt::format(
+          "{}-{} has started again, so its earlier objects with offsets {} to {} are not restored",
+          topic, partition, offsets.from, offsets.to - 1));
     }
   }
   for (const auto& [topic, count] : untiered) {

@@ -114,7 +114,8 @@ std::string PlanConsequences(const RecoveryPlan& plan, bool allow_empty) {
     text +=
         "Brokers may still have some of their records in directories *.damaged or *.moved_*.\n"
         "If a broker has logged that it cannot open one, remove the cause and restart it first.\n"
-        "The object store may have records of tiered topics, which garam restore can read.\n";
+        "Copy a tiered topic with `garam restore STORE --topic T --rename T=NEW` before you use "
+        "--allow-empty. Afterwards, its old objects cannot be restored, and expire.\n";
   }
   for (const std::string& warning : TransactionWarnings(plan)) text += warning + "\n";
   if (!plan.fenced_brokers.empty()) {
@@ -123,7 +124,8 @@ std::string PlanConsequences(const RecoveryPlan& plan, bool allow_empty) {
         "min.insync.replicas.\n";
   }
   return text +
-         "A recovery raises the cluster level to 6, which rules out a rollback to release 0.1.0.\n";
+         "A recovery raises the cluster level to at least 6, which rules out a rollback to release "
+         "0.1.0.\n";
 }
 
 }  // namespace

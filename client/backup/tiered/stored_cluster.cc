@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <limits>
 #include <map>
 #include <optional>
 #include <set>
@@ -96,6 +97,7 @@ class StoredTopicPlanner {
     std::optional<storage::StartMarker> marker = MarkerOf(topic, listed, stored);
     int64_t listed_end = 0;
     if (marker) {
+      AddAbandoned(topic, listed, *marker, stored);
       // The marker may lag, and disabling raises the log start offset without one.
       marker->start = std::max(marker->start, Offset(partition.start_offset));
       stored.start_offset = marker->start.value();
@@ -153,6 +155,17 @@ class StoredTopicPlanner {
                       offsets.from, offsets.to - 1, wrong->second, segment.object_bytes()));
     }
     return (chain.segments.empty() ? marker.start : chain.segments.back().end).value();
+  }
+
+  void AddAbandoned(const Topic& topic, const ListedPartition& listed,
+                    const storage::StartMarker& marker, const StoredPartition& stored) {
+    OffsetRange offsets{std::numeric_limits<int64_t>::max(), 0};
+    for (const storage::RemoteSegment& segment : listed.segments) {
+      if (segment.generation >= marker.generation || segment.end <= marker.start) continue;
+      offsets.from = std::min(offsets.from, segment.base.value());
+      offsets.to = std::max(offsets.to, segment.end.value());
+    }
+    AddOffsets(Cause::kAbandoned, topic, stored, offsets);
   }
 
   // A key begins with its segment's end offset.

@@ -18,7 +18,8 @@ namespace garam::backup {
 
 // Offsets that the cluster had and that a restore lacks.
 struct MissingOffsets {
-  enum class Cause { kNotTiered, kNotUploaded, kMissing };
+  // kAbandoned: the objects exist, but the partition or its tiering has started again since.
+  enum class Cause { kNotTiered, kNotUploaded, kMissing, kAbandoned };
 
   Cause cause = Cause::kMissing;
   std::string topic{};  // Its name in the source.
