@@ -70,6 +70,8 @@ class BrokerCore final : public Broker {
     storage::ObjectStore* object_store = nullptr;
     BlockingPool* remote_read_pool = nullptr;
     BlockingPool* remote_write_pool = nullptr;
+    // Whether the cluster's snapshots cannot be stored; any thread.
+    std::function<bool()> do_snapshots_fail = [] { return false; };
   };
 
   BrokerCore(BrokerConfig config, Env env);

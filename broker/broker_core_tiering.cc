@@ -44,7 +44,7 @@ void BrokerCore::MakeTiering() {
 
 // Executor 0.
 bool BrokerCore::HasTieringFailures() {
-  return remote_->stats().HasFailures() ||
+  return remote_->stats().HasFailures() || env_.do_snapshots_fail() ||
          (deleted_topic_sweep_ && deleted_topic_sweep_->is_failing());
 }
 

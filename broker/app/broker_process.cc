@@ -136,6 +136,7 @@ absl::Status BrokerProcess::Start() {
   env.disk_probe = disk_probe_.get();
   env.compute_pool = &compute_pool_;
   if (tiered_store_ != nullptr) tiered_store_->AddTo(env);
+  env.do_snapshots_fail = [this] { return snapshots_ != nullptr && snapshots_->is_failing(); };
   if (config_.zookeeper) {
     zookeeper_ = std::make_unique<ZooKeeperDiscovery>(*config_.zookeeper, *loops_[0]);
     env.discovery_service = zookeeper_.get();

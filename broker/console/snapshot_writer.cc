@@ -139,6 +139,7 @@ absl::Status SnapshotWriter::WriteIfDue(uint64_t store_id) {
 }
 
 void SnapshotWriter::Report(const absl::Status& status) {
+  failures_ = status.ok() ? 0 : failures_ + 1;
   const MonoTime now = broker_.clock().Mono();
   if (status.ok() || now < quiet_until_) return;
   quiet_until_ = now + kSnapshotWarningInterval;

@@ -2,7 +2,7 @@
 // (docs/design/backup.md#snapshots-of-a-tiered-cluster). It reads the cluster as the console does,
 // also if the console is off.
 //
-// Threads:   it has one of its own. CollectMetrics on any, and the rest on the owner's.
+// Threads:   it has one of its own. The const methods on any, and the rest on the owner's.
 // Ownership: `broker` and `store` outlive it.
 // Errors:    a failure is logged and retried, and the earlier snapshots stay.
 #pragma once
@@ -37,6 +37,8 @@ class SnapshotWriter {
   void Stop();
 
   void CollectMetrics(MetricSink& sink) const;
+  // An election can make one attempt fail, so this needs several in a row.
+  bool is_failing() const { return failures_ >= 3; }
 
  private:
   void Run();
@@ -55,6 +57,7 @@ class SnapshotWriter {
   std::atomic<bool> is_cancelled_ = false;
   // The time of the newest known snapshot, or else that of the first attempt. 0 before that.
   std::atomic<int64_t> newest_ms_ = 0;
+  std::atomic<int64_t> failures_ = 0;
   MonoTime quiet_until_ = MonoTime::min();
   std::thread thread_;
 };

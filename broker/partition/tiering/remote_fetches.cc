@@ -19,6 +19,7 @@ constexpr Duration kMissReportInterval = Millis(100);
 constexpr Duration kMissRecountInterval = Millis(500);
 constexpr Duration kMissWantedFor = 4 * kMissRecountInterval;
 constexpr Duration kMissKeptFor = std::chrono::seconds(30);
+constexpr Duration kMissTrimInterval = std::chrono::seconds(1);
 
 }  // namespace
 
@@ -83,7 +84,7 @@ void RemoteFetches::Trim() {
   const bool has_error =
       std::ranges::any_of(misses_, [](const auto& miss) { return !miss.second.error.ok(); });
   failing_.Set(has_error ? 1 : 0);
-  if (has_error) trim_.ArmNoLaterThan(context_.now() + kMissKeptFor);
+  if (has_error) trim_.ArmNoLaterThan(context_.now() + kMissTrimInterval);
 }
 
 // The next block follows, so a fetch must not wait for more bytes at the end of this one.

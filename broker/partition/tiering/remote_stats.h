@@ -44,6 +44,7 @@ class GaugePart {
   GaugePart& operator=(const GaugePart&) = delete;
 
   void Set(int64_t value) { gauge_ += value - std::exchange(value_, value); }
+  int64_t value() const { return value_; }
 
  private:
   RemoteStats::Gauge& gauge_;

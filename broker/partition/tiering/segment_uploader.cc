@@ -57,9 +57,8 @@ void SegmentUploader::RollIfDue() {
 }
 
 void SegmentUploader::Observe() {
-  const std::vector<SegmentInfo> local = context_.log().Segments();
-  MeasureLag(local);
-  PauseProducersIfNeeded(local);
+  MeasureLag(context_.log().Segments());
+  PauseProducersIfNeeded();
 }
 
 void SegmentUploader::MeasureLag(LocalSegments local) {
@@ -74,12 +73,13 @@ void SegmentUploader::MeasureLag(LocalSegments local) {
   lag_segments_.Set(count);
 }
 
-// A replica with a full disk could not write the entries that commit uploads and free space.
-void SegmentUploader::PauseProducersIfNeeded(LocalSegments local) {
+// A replica with a full disk could not write the entries that commit uploads and free space. A
+// segment that waits for an open transaction counts too, because the later ones wait behind it.
+void SegmentUploader::PauseProducersIfNeeded() {
   is_disk_low_ = std::ranges::any_of(context_.remote->env().low_disks(), [this](NodeId node) {
     return node == context_.remote->env().self || context_.leadership.isr().Contains(node);
   });
-  const bool is_waiting = is_disk_low_ && IsCopying() && FindNextUpload(local) != nullptr;
+  const bool is_waiting = is_disk_low_ && lag_segments_.value() > 0;
   const bool is_recovering = is_disk_low_ && context_.now() < space_freed_at_;
   if (is_waiting && (task_.has_failed() || !cleaner_.is_store_checked() || is_recovering)) {
     space_freed_at_ =

@@ -274,6 +274,19 @@ def test_records_that_an_unclean_election_has_lost_are_not_restored(make_cluster
     assert two_replicas.stored(cluster, "copy") == ["kept-1", "new-1", "new-2"]
 
 
+def test_the_objects_of_a_partition_that_has_started_again_are_named(make_cluster, s3):
+    cluster = make_cluster(1, settings_of(s3)).start()
+    cluster.create_topic("orders", 1, configs=TIERED)
+    write_segments(cluster, "orders", 1)
+    await_snapshot(s3.keys)
+    # The leader stores this marker after a recovery with --allow-empty.
+    prefix, name = segments_of(s3)[-1].rsplit("/", 1)
+    end, _, epoch, generation, _ = name.split("-", 4)
+    s3.objects[f"{prefix}/start-{int(generation) + (1 << 32):020}-{int(epoch) + 1:010}-{0:020}"] = b""
+    output = garam(cluster, "restore", URL, "--rename", "orders=copy", "--allow-incomplete", code=1)
+    assert f"orders-0 has started again, so its earlier objects with offsets 0 to {int(end) - 1}" in output
+
+
 @pytest.mark.extended
 def test_an_offline_partition_does_not_end_the_snapshots(make_cluster, s3):
     cluster = make_cluster(3, settings_of(s3)).start()
@@ -303,6 +316,9 @@ def test_an_authorizer_without_super_users_gives_a_warning_and_no_partial_snapsh
                                "allow.everyone.if.no.acl.found": "true"}).start()
     cluster.create_topic("orders", 1, configs=TIERED)
     await_line(cluster[1], "every broker needs super.users")
+    health = copies.command(cluster, "health")
+    eventually(lambda: b"failures of tiered storage" in subprocess.run(health, capture_output=True, check=False).stdout,
+               what="a problem in garam health", pause=0.2)
     assert not [key for key in s3.keys() if "/cluster/" in key]
 
 

@@ -203,6 +203,31 @@ TEST_F(TieredFailuresTest, ATransactionCanEndWhileProducersPause) {
   EndTransaction(TransactionResult::kCommit);
 }
 
+TEST_F(TieredFailuresTest, ProducersPauseWhileAnOpenTransactionDelaysTheUploads) {
+  Start();
+  WriteInTransaction(BatchAt(0));
+  Write(20);
+  PauseForDiskOf(Follower());
+  EndTransaction(TransactionResult::kAbort);
+  AwaitLocalStart(8);
+  RunFor(1000);
+  EXPECT_THAT(Produce(), IsOk());
+}
+
+TEST_F(TieredFailuresTest, AFailedReadIsAProblemForHalfAMinute) {
+  Start();
+  Write(20);
+  AwaitLocalStart(8);
+  RunFor(2000);
+  Fail({Call::kGet});
+  for (const int64_t from : {0, 0, 4})
+    EXPECT_THAT(FetchFrom(from, 1000), FailsWith(Errc::kStorage));
+  RunFor(25'000);
+  EXPECT_NE(cluster_.core(LeaderId()).cluster_problem(), "");
+  RunFor(8000);
+  EXPECT_EQ(cluster_.core(LeaderId()).cluster_problem(), "");
+}
+
 TEST_F(TieredFailuresTest, TheDiskOfAStoppedFollowerDoesNotPauseProducers) {
   Start();
   FailAll();
