@@ -4,9 +4,10 @@ The load alternates between them in short runs, because a machine's speed drifts
 """
 
 import collections
+import dataclasses
 import signal
 import statistics
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 
 from harness.driver import load, scenarios, table
 from harness.driver.garam import Garam
@@ -15,7 +16,6 @@ RTT_WINDOW = scenarios.Window(settle_s=0.05, seconds=0.25)
 PRODUCE_WINDOW = scenarios.Window(settle_s=0.05, seconds=0.4)
 RUNS = 6  # Per cluster and round, after one warm-up run.
 RECORD_BYTES = 100
-LOADS = ("rtt-F", "rtt-P", "produce-F", "produce-P")  # P is last because it leaves unflushed data.
 Results = dict[str, float]
 
 
@@ -23,33 +23,52 @@ class Other(Garam):
     name = "garam-other"
 
 
-def run_load(cluster: Garam, kind: str, mode: str) -> Results:
-    topic = f"{kind}-{mode}"
-    if kind == "rtt":
-        result = scenarios.round_trip(cluster, RTT_WINDOW, topic, RECORD_BYTES)
-        units = {"p50_us": "p50 in us", "cpu_us_per_request": "CPU us per request"}
-    else:
-        result = scenarios.produce(cluster, PRODUCE_WINDOW, topic, scenarios.BULK)
-        units = {"mb_per_s": "MB/s", "cpu_s_per_gb": "CPU-s/GB"}
+@dataclasses.dataclass(frozen=True)
+class Load:
+    """A load has a topic of its own, which has the load's name."""
+
+    partitions: int
+    mode: str
+    run: Callable[[Garam, str], Results]  # Returns the values by their table row.
+
+
+def pick(result: Results, rows: Mapping[str, str]) -> Results:
+    """`rows` has the table row of each wanted metric."""
     if result["errors"]:
-        raise load.LoadError(f"{cluster.garamd} refused records")
-    return {f"{kind} {mode}, {unit}": result[key] for key, unit in units.items()}
+        raise load.LoadError("a broker refused records")
+    return {row: result[metric] for metric, row in rows.items()}
 
 
-def run_alternately(clusters: list[Garam], kind: str, mode: str) -> dict[tuple[str, str], float]:
+def round_trips(cluster: Garam, topic: str) -> Results:
+    return pick(scenarios.round_trip(cluster, RTT_WINDOW, topic, RECORD_BYTES),
+                {"p50_us": "p50 in us", "cpu_us_per_request": "CPU us per request"})
+
+
+def batches(cluster: Garam, topic: str) -> Results:
+    return pick(scenarios.produce(cluster, PRODUCE_WINDOW, topic, scenarios.BULK),
+                {"mb_per_s": "MB/s", "cpu_s_per_gb": "CPU-s/GB"})
+
+
+LOADS = {"rtt-F": Load(1, "F", round_trips), "rtt-P": Load(1, "P", round_trips),
+         "produce-F": Load(scenarios.PARTITIONS, "F", batches),
+         "produce-P": Load(scenarios.PARTITIONS, "P", batches)}  # It is last because it leaves unflushed data.
+
+
+def run_alternately(clusters: list[Garam], name: str, chosen: Load) -> dict[tuple[str, str], float]:
     """Returns the medians, keyed by table row and cluster name."""
     for cluster in clusters:
-        load.create(cluster, f"{kind}-{mode}", 1 if kind == "rtt" else scenarios.PARTITIONS, mode)
-        run_load(cluster, kind, mode)
+        load.create(cluster, name, chosen.partitions, chosen.mode)
+        chosen.run(cluster, name)
     seen = collections.defaultdict(list)
     for number in range(RUNS):
         for cluster in reversed(clusters) if number % 2 else clusters:
-            for row, value in run_load(cluster, kind, mode).items():
-                seen[row, cluster.name].append(value)
+            for row, value in chosen.run(cluster, name).items():
+                seen[f"{name}, {row}", cluster.name].append(value)
     return {key: statistics.median(values) for key, values in seen.items()}
 
 
-def one_round(clusters: list[Garam], only: str | None, prepare: Callable[[], None]) -> dict[tuple[str, str], float]:
+def one_round(clusters: list[Garam], loads: Mapping[str, Load],
+              prepare: Callable[[], None]) -> dict[tuple[str, str], float]:
     found: dict[tuple[str, str], float] = {}
     try:
         for cluster in clusters:
@@ -57,8 +76,8 @@ def one_round(clusters: list[Garam], only: str | None, prepare: Callable[[], Non
             cluster.configure()
             cluster.start()
         prepare()
-        for name in (only,) if only else LOADS:
-            found |= run_alternately(clusters, *name.split("-"))
+        for name, chosen in loads.items():
+            found |= run_alternately(clusters, name, chosen)
         return found
     finally:
         # Every cluster gets its signal first, because an interruption may end this block at any time.
@@ -70,12 +89,12 @@ def one_round(clusters: list[Garam], only: str | None, prepare: Callable[[], Non
             cluster.wipe()
 
 
-def compare(labelled: dict[str, Garam], round_count: int, only: str | None,
+def compare(labelled: dict[str, Garam], round_count: int, loads: Mapping[str, Load],
             prepare: Callable[[], None] = lambda: None) -> None:
     """Prints a table with the ratio of the second cluster to the first. `prepare` runs after each start."""
     first, second = labelled
     clusters = list(labelled.values())
-    rounds = [one_round(clusters[::-1] if number % 2 else clusters, only, prepare) for number in range(round_count)]
+    rounds = [one_round(clusters[::-1] if number % 2 else clusters, loads, prepare) for number in range(round_count)]
     print(f"| what | {first} | {second} | {second} / {first} |\n|---|---|---|---|")
     for row in dict.fromkeys(row for row, _ in rounds[0]):
         base, changed = ([found[row, cluster.name] for found in rounds] for cluster in clusters)
