@@ -301,8 +301,8 @@ class DescriptorCache::CachedFile final : public File {
     return With(Effect::kNone, [](File& file) { return file.ModifiedMs(); });
   }
   bool IsOpen() override { return table_->IsOpen(*slot_); }
-  bool IsShared() override {
-    return IfOpen([](File& file) { return file.IsShared(); }, true);
+  References OtherReferences() override {
+    return IfOpen([](File& file) { return file.OtherReferences(); }, References::kLinkOrUnknown);
   }
   void Prefetch(int64_t position, size_t count) override {
     Advise([&](File& file) { file.Prefetch(position, count); });

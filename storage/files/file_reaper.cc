@@ -63,42 +63,51 @@ void FileReaper::FreeNext() {
   }
   freeing_ = true;
   env_.pool.SubmitBulk([this, victim = std::move(victim)]() mutable {
-    const bool gone = FreePiece(env_.fs, victim);
-    const bool needs_space = !gone && IsNearlyFull(env_.fs, env_.directory);
-    env_.home.Post([this, victim = std::move(victim), gone, needs_space]() mutable {
-      OnPiece(std::move(victim), gone, needs_space);
+    Progress progress = FreePiece(env_.fs, victim);
+    progress.needs_space = !progress.is_gone && IsNearlyFull(env_.fs, env_.directory);
+    env_.home.Post([this, victim = std::move(victim), progress = std::move(progress)]() mutable {
+      OnPiece(std::move(victim), std::move(progress));
     });
   });
 }
 
-// On the pool. Whether nothing is left.
-bool FileReaper::FreePiece(FileSystem& fs, Victim& victim) {
+// On the pool.
+FileReaper::Progress FileReaper::FreePiece(FileSystem& fs, Victim& victim) {
   if (victim.file == nullptr) {
     auto [name, file] = FindLarge(fs, victim.path);
     absl::Status removed = file == nullptr ? fs.RemoveTree(victim.path) : fs.Remove(name);
     if (!removed.ok())
       LogWarn("cannot delete {}; retrying at the next start: {}", victim.path, removed.ToString());
-    if (file == nullptr || !removed.ok()) return true;
+    if (file == nullptr || !removed.ok()) return {.is_gone = true};
     victim.file = std::move(file);
   }
-  const absl::StatusOr<int64_t> size = victim.file->Size();
-  // The kernel zeroes the rest of a page, or of a folio of up to 2 MiB, that a truncation splits. A
-  // socket may still be sending those bytes (File::TrySend), so the new size is aligned.
-  if (size.ok() && *size > kPieceBytes && !victim.file->IsShared() &&
-      victim.file->Truncate((*size - 1) / kPieceBytes * kPieceBytes).ok()) {
-    return false;
+  const int64_t size = victim.file->Size().value_or(0);
+  Progress progress{.is_gone = victim.path.empty()};
+  if (size > kPieceBytes) {
+    const File::References others = victim.file->OtherReferences();
+    if (others == File::References::kDescriptor) progress.open_elsewhere = victim.file;
+    // The kernel zeroes the rest of a page, or of a folio of up to 2 MiB, that a truncation splits.
+    // A socket may still be sending those bytes (File::TrySend), so the new size is aligned.
+    if (others == File::References::kNone &&
+        victim.file->Truncate((size - 1) / kPieceBytes * kPieceBytes).ok()) {
+      return {};
+    }
   }
   victim.file = nullptr;  // The rest goes with it.
-  return victim.path.empty();
+  return progress;
 }
 
-void FileReaper::OnPiece(Victim victim, bool gone, bool needs_space) {
+void FileReaper::OnPiece(Victim victim, Progress progress) {
   freeing_ = false;
-  if (stopped_) return std::exchange(stopped_, nullptr)();
-  if (gone) return Arm();
-  pausing_ = env_.background != nullptr && !needs_space;
-  Add(MonoTime::min(), std::move(victim));  // It goes on before others.
-  if (!pausing_) return;
+  if (progress.open_elsewhere != nullptr) {
+    waiting_.emplace(env_.clock.Mono() + kUsersAgain,
+                     Victim{"", std::move(progress.open_elsewhere), {}});
+  }
+  // It goes on before others.
+  if (!progress.is_gone) waiting_.emplace(MonoTime::min(), std::move(victim));
+  if (stopped_) return CloseFiles(std::exchange(stopped_, nullptr));
+  pausing_ = !progress.is_gone && env_.background != nullptr && !progress.needs_space;
+  if (!pausing_) return Arm();
   env_.background->Run({BackgroundWork::kDeletion, kPieceCostBytes, lifetime_.token(), [this] {
                           pausing_ = false;
                           Arm();
@@ -111,8 +120,19 @@ void FileReaper::Stop(Task stopped) {
   if (freeing_) {
     stopped_ = std::move(stopped);
   } else {
-    env_.home.Post(std::move(stopped));
+    CloseFiles(std::move(stopped));
   }
+}
+
+// Closing a file without a name frees all of it, which would block the event loop.
+void FileReaper::CloseFiles(Task closed) {
+  std::erase_if(waiting_, [](const auto& each) { return each.second.file == nullptr; });
+  if (waiting_.empty()) return env_.home.Post(std::move(closed));
+  env_.pool.SubmitBulk([&home = env_.home, victims = std::exchange(waiting_, {}),
+                        closed = std::move(closed)]() mutable {
+    victims.clear();
+    home.Post(std::move(closed));
+  });
 }
 
 absl::StatusOr<std::vector<std::string>> GivenUpIn(FileSystem& fs, const std::string& dir) {

@@ -60,11 +60,19 @@ class FileReaper {
     std::weak_ptr<const void> users;
   };
 
-  static bool FreePiece(FileSystem& fs, Victim& victim);
+  struct Progress {
+    bool is_gone = false;
+    bool needs_space = false;
+    std::shared_ptr<File>
+        open_elsewhere{};  // It has no name, and is freed once it is closed there.
+  };
+
+  static Progress FreePiece(FileSystem& fs, Victim& victim);
   void Add(MonoTime due, Victim victim);
   void Arm();
   void FreeNext();
-  void OnPiece(Victim victim, bool gone, bool needs_space);
+  void OnPiece(Victim victim, Progress progress);
+  void CloseFiles(Task closed);
 
   const Env env_;
   std::multimap<MonoTime, Victim> waiting_;  // By when they are due.

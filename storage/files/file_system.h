@@ -58,8 +58,9 @@ class File {
   // False when the next call would have to open the file again (storage/files/descriptor_cache.h).
   // Another thread may change that at any time, so it is only a hint.
   virtual bool IsOpen() { return true; }
-  // For a file that has been removed: whether a hard link or another descriptor still refers to it.
-  virtual bool IsShared() { return false; }
+  // For a file that has been removed: what else still refers to its contents.
+  enum class References { kNone, kDescriptor, kLinkOrUnknown };
+  virtual References OtherReferences() { return References::kNone; }
 
   // Reads the range into the page cache without copying it, and waits for the disk. It is only an
   // optimization: a later read of the range reports any error.

@@ -176,13 +176,17 @@ class PosixFile final : public File {
 
   // The kernel refuses a write lease while another descriptor is open. It signals the holder of a
   // lease when the file is opened, so the signal is one that is ignored by default.
-  bool IsShared() override {
+  References OtherReferences() override {
     struct stat about {};
-    if (::fstat(fd_.get(), &about) != 0 || about.st_nlink > 0) return true;
-    if (::fcntl(fd_.get(), F_SETSIG, SIGURG) != 0) return false;
-    if (::fcntl(fd_.get(), F_SETLEASE, F_WRLCK) != 0) return errno == EAGAIN;
+    if (::fstat(fd_.get(), &about) != 0 || about.st_nlink > 0 ||
+        ::fcntl(fd_.get(), F_SETSIG, SIGURG) != 0) {
+      return References::kLinkOrUnknown;
+    }
+    if (::fcntl(fd_.get(), F_SETLEASE, F_WRLCK) != 0) {
+      return errno == EAGAIN ? References::kDescriptor : References::kLinkOrUnknown;
+    }
     ::fcntl(fd_.get(), F_SETLEASE, F_UNLCK);
-    return false;
+    return References::kNone;
   }
 
   // POSIX_FADV_WILLNEED would not wait, and its small pages cost twice the CPU time.

@@ -249,11 +249,12 @@ def test_a_stalled_client_gets_the_right_bytes_of_a_segment_that_is_removed(make
     offsets, size_max = ([SECOND], 8 * MIB) if waits_in == "broker" else (range(SECOND, 70, 3), 450_000)
     stalled = {offset: begin_fetch(broker, offset, size_max) for offset in offsets}
     segment = first_segment(broker)
-    with open(segment, "rb") as file:
+    # The broker would not truncate a file that is open for reading.
+    with open(segment, "rb", buffering=0, opener=lambda path, _: os.open(path, os.O_PATH)) as file:
         remove_first_segment(broker, cause)
         eventually(lambda: not segment.exists() or segment.stat().st_ino != os.stat(file.fileno()).st_ino,
                    what="the segment has left the log")
-        # A response that is waiting in the broker keeps the file, unless the topic is deleted.
+        # A response that is waiting in the broker keeps the file. A topic's deletion may end that response.
         keeps_file = waits_in == "broker" and cause != "deletion"
         if keeps_file:
             assert finish_fetch(stalled.pop(SECOND), stored[SECOND:])

@@ -1,7 +1,10 @@
 #include "storage/files/file_reaper.h"
 
+#include <fcntl.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include <cerrno>
 #include <filesystem>
@@ -187,7 +190,8 @@ TEST_F(FileReaperTest, OnlyAFileThatNothingElseRefersToIsTruncated) {
   };
   make("/linked");
   std::filesystem::create_hard_link(folder.path() + "/linked", folder.path() + "/copy");
-  const std::shared_ptr<File> open = make("/open");
+  std::shared_ptr<File> open = make("/open");
+  const int observer = ::open((folder.path() + "/open").c_str(), O_PATH);  // It prevents no lease.
   const std::shared_ptr<File> unused = make("/unused");
   ASSERT_TRUE(files.Remove(folder.path() + "/unused").ok());
   const std::string directory = folder.path();
@@ -200,6 +204,24 @@ TEST_F(FileReaperTest, OnlyAFileThatNothingElseRefersToIsTruncated) {
   EXPECT_EQ(std::filesystem::file_size(directory + "/copy"), 3 * kPiece);
   EXPECT_EQ(*open->Size(), 3 * kPiece);
   EXPECT_EQ(*unused->Size(), kPiece);
+  open = nullptr;
+  RunFor(1010);
+  struct stat observed {};
+  ASSERT_EQ(::fstat(observer, &observed), 0);
+  EXPECT_EQ(observed.st_size, kPiece);
+  ::close(observer);
+}
+
+TEST_F(FileReaperTest, AStopClosesTheFilesWithoutANameOnThePool) {
+  std::shared_ptr<File> file = Make("d/large", 3 * kPiece);
+  const std::weak_ptr<File> observed = file;
+  reaper_.Free(std::move(file), {});
+  bool is_stopped = false;
+  reaper_.Stop([&is_stopped] { is_stopped = true; });
+  while (home_.RunOne()) continue;
+  EXPECT_FALSE(is_stopped || observed.expired());
+  Settle();
+  EXPECT_TRUE(is_stopped && observed.expired());
 }
 
 }  // namespace
