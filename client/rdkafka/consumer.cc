@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <limits>
+#include <map>
 #include <optional>
 #include <span>
 #include <utility>
@@ -128,6 +130,10 @@ class NativeConsumer final : public Consumer, private HandleOwner {
 
   absl::StatusOr<const client::Record*> Poll(milliseconds timeout) override {
     RETURN_IF_ERROR(subscription_->Refresh());
+    if (at_end_ && HasReadFirstEnd()) {
+      at_end_(std::string(record_.topic), record_.partition, record_.offset + 1);
+      return nullptr;
+    }
     message_.reset(rd_kafka_consumer_poll(handle_.get(), static_cast<int>(timeout.count())));
     RETURN_IF_ERROR(failure_);
     if (message_ == nullptr) return nullptr;
@@ -159,6 +165,21 @@ class NativeConsumer final : public Consumer, private HandleOwner {
   }
 
  private:
+  // librdkafka reports an end only after an empty fetch, which a busy partition never has. This is
+  // true once for each partition, after the last record below its first known high watermark.
+  bool HasReadFirstEnd() {
+    if (message_ == nullptr || message_->err != RD_KAFKA_RESP_ERR_NO_ERROR) return false;
+    int64_t& end = first_ends_[{message_->rkt, message_->partition}];
+    int64_t start = 0;
+    if (end <= 0) {
+      rd_kafka_get_watermark_offsets(handle_.get(), rd_kafka_topic_name(message_->rkt),
+                                     message_->partition, &start, &end);
+    }
+    if (end <= 0 || message_->offset + 1 < end) return false;
+    end = std::numeric_limits<int64_t>::max();
+    return true;
+  }
+
   // A denial gets the text of Kafka's consumer.
   absl::Status FatalStatusOf(const rd_kafka_message_t& message) const {
     if (message.err == RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED && message.rkt != nullptr) {
@@ -301,6 +322,7 @@ class NativeConsumer final : public Consumer, private HandleOwner {
       rd_kafka_assign(handle, is_assignment ? partitions : nullptr);
     }
     if (is_assignment && settings_.commits) StorePositions(*partitions);
+    first_ends_.clear();
     if (!rebalanced_) return;
     rd_kafka_topic_partition_list_t* assigned = nullptr;
     if (rd_kafka_assignment(handle, &assigned) != RD_KAFKA_RESP_ERR_NO_ERROR) return;
@@ -317,6 +339,7 @@ class NativeConsumer final : public Consumer, private HandleOwner {
   Handle handle_;
   std::unique_ptr<rd_kafka_message_t, DestroyMessage> message_;
   client::Record record_;
+  std::map<std::pair<const rd_kafka_topic_t*, int32_t>, int64_t> first_ends_;
   ConsumerSettings settings_;
   const SystemClock clock_{};
   std::optional<client::Client> client_;  // Sends the requests that librdkafka does not.

@@ -34,8 +34,8 @@ class Consumer {
     // Optional. Called after partitions, possibly none, were assigned (`is_given`) or revoked.
     // `assigned` is the number of partitions that the consumer has afterwards.
     std::function<void(size_t assigned, bool is_given)> rebalanced{};
-    // Optional. Called when the consumer reaches the end of a partition. `offset` is the next
-    // offset.
+    // Optional. Called when the consumer reaches the end of a partition, or the end that it had at
+    // the first record. `offset` is the next offset.
     std::function<void(const std::string& topic, int32_t partition, int64_t offset)> at_end{};
   };
   using TopicMatcher = std::function<bool(const std::string& topic)>;

@@ -12,6 +12,7 @@ import pytest
 
 from support import cluster, garam_tools
 from support.cluster import PATIENCE
+from tools.cluster import wire
 
 WAIT = 20 * PATIENCE
 
@@ -130,6 +131,23 @@ def test_options_select_the_start_offset(healthy):
     assert read("--from", 3) == ["13"]
     assert read("--from", 9) == read("--from", "latest") == []
     assert read("--partition", 1, "--count", 2) == ["10", "11"]
+
+
+def test_end_exits_also_while_records_keep_arriving(healthy):
+    healthy.create_topic("busy", 1)
+    garam(healthy, "produce", "busy", "first")
+    consumer = start(healthy.bootstrap(), "consume", "busy", "--end")
+
+    def has_exited():
+        with healthy.connect_leader("busy") as connection:
+            connection.produce("busy", 0, wire.batch([b"later"]))
+        return consumer.poll() is not None
+
+    try:
+        cluster.eventually(has_exited, what="the consumer's exit")
+    finally:
+        consumer.kill()
+    assert consumer.returncode == 0 and consumer.stdout.readline() == b"first\n"
 
 
 def test_a_waiting_consumer_prints_the_end_offsets(healthy):
