@@ -53,10 +53,13 @@ absl::Status PartitionWriter::CheckProduce(size_t batch_bytes, Acks acks) const 
   return absl::OkStatus();
 }
 
-// Transaction markers are exempt, because an open transaction blocks consumers and uploads.
-absl::Status PartitionWriter::CheckRecords(size_t batch_bytes, Acks acks) const {
-  RETURN_IF_ERROR(CheckProduce(batch_bytes, acks));
-  if (!is_awaiting_uploads_) return absl::OkStatus();
+// An open transaction blocks consumers and uploads, so its records and markers are never paused.
+absl::Status PartitionWriter::CheckRecords(const Bytes& batch, Acks acks) const {
+  RETURN_IF_ERROR(CheckProduce(batch.size(), acks));
+  if (!is_awaiting_uploads_ ||
+      producers_.transactions().IsOpen(RecordBatchView(batch.data()).producer_id())) {
+    return absl::OkStatus();
+  }
   return MakeError(Errc::kStorage,
                    "a replica's disk is nearly full, and segments wait for their upload");
 }
@@ -67,7 +70,7 @@ void PartitionWriter::Produce(Bytes batch, Acks acks, MonoTime deadline, Produce
   producers_.OnArrived({view.producer_id(), view.producer_epoch()}, view.base_sequence());
   TopicTraffic& traffic = *context_.identity.traffic;
   traffic.produces.Add();
-  absl::Status status = CheckRecords(batch.size(), acks);
+  absl::Status status = CheckRecords(batch, acks);
   if (status.ok() && !context_.config->restore_id.empty()) {
     status = MakeError(Errc::kPolicyViolation,
                        "the topic is being restored or migrated, and rejects producers until "
@@ -84,7 +87,7 @@ void PartitionWriter::Produce(Bytes batch, Acks acks, MonoTime deadline, Produce
 }
 
 void PartitionWriter::Restore(Bytes batch, MonoTime deadline, ProduceDone done) {
-  if (absl::Status status = CheckRecords(batch.size(), Acks::kAll); !status.ok()) {
+  if (absl::Status status = CheckRecords(batch, Acks::kAll); !status.ok()) {
     return std::move(done)(std::move(status));
   }
   if (batch.size() <= kCopyBytesMax) batch = Bytes::Copy(batch.view());

@@ -96,7 +96,7 @@ class PartitionWriter {
 
   bool NeedsHungDisk() const;
   absl::Status CheckProduce(size_t batch_bytes, Acks acks) const;
-  absl::Status CheckRecords(size_t batch_bytes, Acks acks) const;
+  absl::Status CheckRecords(const Bytes& batch, Acks acks) const;
   void ProposeOrQueue(PendingBatch pending);
   bool Propose(PendingBatch& pending);
   bool Permits(const TransactionPermit& permit, const ProducerBatch& batch) const;

@@ -57,8 +57,9 @@ void SegmentUploader::RollIfDue() {
 }
 
 void SegmentUploader::Observe() {
-  MeasureLag(context_.log().Segments());
-  PauseProducersIfNeeded();
+  const std::vector<SegmentInfo> local = context_.log().Segments();
+  MeasureLag(local);
+  PauseProducersIfNeeded(local);
 }
 
 void SegmentUploader::MeasureLag(LocalSegments local) {
@@ -75,13 +76,16 @@ void SegmentUploader::MeasureLag(LocalSegments local) {
 
 // A replica with a full disk could not write the entries that commit uploads and free space. A
 // segment that waits for an open transaction counts too, because the later ones wait behind it.
-void SegmentUploader::PauseProducersIfNeeded() {
+void SegmentUploader::PauseProducersIfNeeded(LocalSegments local) {
   is_disk_low_ = std::ranges::any_of(context_.remote->env().low_disks(), [this](NodeId node) {
     return node == context_.remote->env().self || context_.leadership.isr().Contains(node);
   });
   const bool is_waiting = is_disk_low_ && lag_segments_.value() > 0;
   const bool is_recovering = is_disk_low_ && context_.now() < space_freed_at_;
-  if (is_waiting && (task_.has_failed() || !cleaner_.is_store_checked() || is_recovering)) {
+  const bool is_behind_transaction =
+      is_waiting && lag_segments_.value() > 1 && FindNextUpload(local) == nullptr;
+  if (is_waiting && (task_.has_failed() || !cleaner_.is_store_checked() || is_recovering ||
+                     is_behind_transaction)) {
     space_freed_at_ =
         context_.now() + BoundedMillis(context_.partition.config->file_delete_delay_ms);
   }

@@ -37,7 +37,7 @@ class SegmentUploader {
   Offset StableEnd() const;
   std::optional<RetentionStep> DecideLocalRetention(LocalSegments local) const;
   void MeasureLag(LocalSegments local);
-  void PauseProducersIfNeeded();
+  void PauseProducersIfNeeded(LocalSegments local);
   const storage::SegmentInfo* FindNextUpload(LocalSegments local) const;
   void Step();
   bool Upload(const storage::SegmentInfo& segment);

@@ -123,11 +123,11 @@ class TieredClusterTest : public ::testing::Test {
     }
   }
 
-  void WriteInTransaction(BatchBuilder batch) {
+  void WriteInTransaction(BatchBuilder batch, int32_t sequence = 0) {
     batch.more_attributes |= 0x10;
     batch.producer_id = 7;
     batch.producer_epoch = 0;
-    batch.base_sequence = 0;
+    batch.base_sequence = sequence;
     const auto deadline = cluster_.clock().Mono() + Millis(60'000);
     ASSERT_THAT(Await<absl::StatusOr<ProduceResult>>([&](auto done) {
                   Leader()->ProduceInTransaction(Leader()->EnterTransaction({7, 0}, 0),

@@ -204,13 +204,16 @@ TEST_F(TieredFailuresTest, ATransactionCanEndWhileProducersPause) {
 }
 
 TEST_F(TieredFailuresTest, ProducersPauseWhileAnOpenTransactionDelaysTheUploads) {
-  Start();
+  Start({{"file.delete.delay.ms", "5000"}});
   WriteInTransaction(BatchAt(0));
   Write(20);
   PauseForDiskOf(Follower());
-  EndTransaction(TransactionResult::kAbort);
+  WriteInTransaction(BatchAt(22), /*sequence=*/1);
+  EndTransaction(TransactionResult::kCommit);
   AwaitLocalStart(8);
   RunFor(1000);
+  ExpectPause();
+  RunFor(6000);
   EXPECT_THAT(Produce(), IsOk());
 }
 
