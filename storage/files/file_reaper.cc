@@ -14,10 +14,13 @@ namespace {
 constexpr size_t kPieceCostBytes = FileReaper::kPieceBytes / 8;
 constexpr Duration kUsersAgain = Millis(1000);
 
-// A file at or in `path` that takes more than one piece, and its path; null: there is none.
+// A file at or in `path` that takes more than one piece, and its path; null: there is none. It
+// removes the smaller files that it passes. RemoveTree reports the errors of those removals.
 std::pair<std::string, std::shared_ptr<File>> FindLarge(FileSystem& fs, const std::string& path) {
   std::vector<std::string> files{path};
   if (const auto names = fs.List(path); names.ok()) {
+    // This succeeds only for a symbolic link, whose target is not the broker's to delete.
+    if (fs.Remove(path).ok()) return {};
     files.clear();
     for (const std::string& name : *names) files.push_back(absl::StrCat(path, "/", name));
   }
@@ -26,6 +29,7 @@ std::pair<std::string, std::shared_ptr<File>> FindLarge(FileSystem& fs, const st
     if (!file.ok()) continue;
     const absl::StatusOr<int64_t> size = (*file)->Size();
     if (size.ok() && *size > FileReaper::kPieceBytes) return {std::move(name), *std::move(file)};
+    if (name != path) fs.Remove(name).IgnoreError();
   }
   return {};
 }

@@ -212,6 +212,21 @@ TEST_F(FileReaperTest, OnlyAFileThatNothingElseRefersToIsTruncated) {
   ::close(observer);
 }
 
+TEST_F(FileReaperTest, ASymbolicLinkIsNotFollowed) {
+  const TemporaryFolder folder;
+  const std::string directory = folder.path();
+  PosixFileSystem files;
+  ASSERT_TRUE(files.MakeDirectory(directory + "/target").ok());
+  const auto file = files.Open(directory + "/target/large", FileSystem::Mode::kCreate);
+  ASSERT_TRUE((*file)->Truncate(3 * kPiece).ok());
+  std::filesystem::create_directory_symlink(directory + "/target", directory + "/link");
+  FileReaper reaper({files, pool_, home_, clock_, nullptr, directory});
+  reaper.Reap(directory + "/link", Duration());
+  RunFor(10);
+  EXPECT_THAT(*files.List(directory), ElementsAre("target"));
+  EXPECT_THAT(*files.List(directory + "/target"), ElementsAre("large"));
+}
+
 TEST_F(FileReaperTest, AStopClosesTheFilesWithoutANameOnThePool) {
   std::shared_ptr<File> file = Make("d/large", 3 * kPiece);
   const std::weak_ptr<File> observed = file;
