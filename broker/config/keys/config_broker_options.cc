@@ -142,7 +142,7 @@ constexpr std::array kBrokerOptions = {
                  "producers",
                  1'000'000},
     ConfigOption{
-        "garam.copy.bytes.per.second", kLong, "100000000",
+        "garam.copy.bytes.per.second", kLong, "0",
         "The maximum rate at which a replica that is far behind copies segments; 0: no limit", 0},
     ConfigOption{"garam.journal.min.logs", kInt, "3",
                  "Small appends share one fsync while this many logs of a shard are waiting for "
