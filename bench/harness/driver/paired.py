@@ -32,20 +32,20 @@ class Load:
     run: Callable[[Garam, str], Results]  # Returns the values by their table row.
 
 
-def pick(result: Results, rows: Mapping[str, str]) -> Results:
+def pick(cluster: Garam, result: Results, rows: Mapping[str, str]) -> Results:
     """`rows` has the table row of each wanted metric."""
     if result["errors"]:
-        raise load.LoadError("a broker refused records")
+        raise load.LoadError(f"{cluster.garamd} refused {result['errors']} batches")
     return {row: result[metric] for metric, row in rows.items()}
 
 
 def round_trips(cluster: Garam, topic: str) -> Results:
-    return pick(scenarios.round_trip(cluster, RTT_WINDOW, topic, RECORD_BYTES),
+    return pick(cluster, scenarios.round_trip(cluster, RTT_WINDOW, topic, RECORD_BYTES),
                 {"p50_us": "p50 in us", "cpu_us_per_request": "CPU us per request"})
 
 
 def batches(cluster: Garam, topic: str) -> Results:
-    return pick(scenarios.produce(cluster, PRODUCE_WINDOW, topic, scenarios.BULK),
+    return pick(cluster, scenarios.produce(cluster, PRODUCE_WINDOW, topic, scenarios.BULK),
                 {"mb_per_s": "MB/s", "cpu_s_per_gb": "CPU-s/GB"})
 
 
