@@ -1,5 +1,6 @@
 """Three brokers on the loopback interface: what is the same for Garam and for Kafka."""
 
+import os
 import shutil
 import signal
 import subprocess
@@ -21,10 +22,10 @@ class Cluster:
         self.brokers = brokers
         self.uses_tls = uses_tls
         self.listener = "SSL" if uses_tls else "PLAINTEXT"
-        # No other cluster has these ports, so none has this directory either.
+        # No other cluster in this network namespace has these ports, so none has this directory either.
         self.block = ports.reserve_unused(ports.BENCHMARK_POOL)
         self.base_port = self.block.ports.start
-        self.data = paths.DATA / f"cluster-{self.base_port}"
+        self.data = paths.DATA / f"cluster-{os.stat('/proc/self/ns/net').st_ino}-{self.base_port}"
         self.members = {node: BrokerProcess(self.data, node) for node in self.nodes()}
         self.ready_s = None
         self.is_behind_proxy = False  # Whether the brokers reach each other through delay_proxy.py.
