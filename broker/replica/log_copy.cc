@@ -103,10 +103,13 @@ void LogCopy::OnManifest(absl::StatusOr<CopyReply> reply) {
 }
 
 // A copy needs space beside the log that it replaces. If the leader has deleted all of that log, an
-// empty one replaces it first.
+// empty one replaces it first. That needs the configuration at its start, and the manifest has
+// only the latest one.
 bool LogCopy::MustFreeSpace(const storage::Manifest& manifest) const {
-  return lacked_space_ && !manifest.segments.empty() &&
-         replica_.core().last_index() + 1 < manifest.segments.front().header.base_index;
+  if (!lacked_space_ || manifest.segments.empty()) return false;
+  const LogIndex first = manifest.segments.front().header.base_index;
+  return replica_.core().last_index() + 1 < first &&
+         (!manifest.configuration || manifest.configuration->index < first);
 }
 
 void LogCopy::OnBegun(absl::StatusOr<InstallPtr> install) {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/byte_codec.h"
+#include "common/check.h"
 #include "common/crc32c.h"
 #include "common/status.h"
 
@@ -91,9 +92,7 @@ Manifest WithoutSegments(Manifest manifest) {
   manifest.next = omitted.front().header;
   manifest.start_offset = std::min(manifest.start_offset, manifest.next.base_offset);
   manifest.terms.TruncateFrom(manifest.next.base_index);
-  if (manifest.configuration) {
-    manifest.configuration->index = std::min(manifest.configuration->index, manifest.last_index());
-  }
+  GARAM_CHECK(!manifest.configuration || manifest.configuration->index <= manifest.last_index());
   if (!manifest.tier) return manifest;
   TierState& tier = *manifest.tier;
   for (const ManifestSegment& segment : omitted) {

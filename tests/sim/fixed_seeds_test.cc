@@ -94,6 +94,12 @@ TEST(FixedSeedsTest, PastBugsStayFixed) {
   }
 }
 
+// In this seed a follower with a full disk is behind a leader whose segments have a configuration.
+TEST(FixedSeedsTest, AnEmptiedLogGetsNoLaterConfiguration) {
+  SetLogLevel(LogLevel::kOff);
+  EXPECT_EQ(sim::Run(Options::Draw(2554968476), false).failure, "");
+}
+
 // In this seed a leader without a no-op truncates a follower's log while the log is being opened.
 TEST(FixedSeedsTest, TheOracleAcceptsATruncationDuringARestart) {
   SetLogLevel(LogLevel::kOff);
