@@ -53,13 +53,19 @@ absl::Status PartitionWriter::CheckProduce(size_t batch_bytes, Acks acks) const 
   return absl::OkStatus();
 }
 
-// An open transaction blocks consumers and uploads, so its records and markers are never paused.
+// An open transaction blocks consumers and uploads, so it continues. A transaction that is open in
+// other partitions waits only for an older one, so two transactions never wait for each other. It
+// is known to be younger if its producer has written here since the blocking transaction began.
+bool PartitionWriter::IsExemptFromPause(const RecordBatchView& batch) const {
+  const ProducerState& state = producers_.state();
+  if (state.OpenTransactionOf(batch.producer_id())) return true;
+  return batch.transactional() && pause_->blocked_at &&
+         state.LastOffsetOf(batch.producer_id()) < *pause_->blocked_at;
+}
+
 absl::Status PartitionWriter::CheckRecords(const Bytes& batch, Acks acks) const {
   RETURN_IF_ERROR(CheckProduce(batch.size(), acks));
-  if (!is_awaiting_uploads_ ||
-      producers_.transactions().IsOpen(RecordBatchView(batch.data()).producer_id())) {
-    return absl::OkStatus();
-  }
+  if (!pause_ || IsExemptFromPause(RecordBatchView(batch.data()))) return absl::OkStatus();
   return MakeError(Errc::kStorage,
                    "a replica's disk is nearly full, and segments wait for their upload");
 }

@@ -26,6 +26,12 @@
 
 namespace garam {
 
+// The leader rejects producers until uploads have freed disk space.
+struct UploadPause {
+  // The first offset of the open transaction that prevents the next upload.
+  std::optional<Offset> blocked_at;
+};
+
 class PartitionWriter {
  public:
   PartitionWriter(PartitionContext& context, const Leadership& leadership,
@@ -50,9 +56,8 @@ class PartitionWriter {
   storage::TierStatePtr LatestTier() const;
   Offset LatestStart() const;
   bool HasUncommittedStart() const { return UncommittedStart() != nullptr; }
-  // While it is set, produce requests are rejected.
-  void SetAwaitingUploads(bool is_awaiting) { is_awaiting_uploads_ = is_awaiting; }
-  bool is_awaiting_uploads() const { return is_awaiting_uploads_; }
+  void SetPause(std::optional<UploadPause> pause) { pause_ = pause; }
+  bool is_paused() const { return pause_.has_value(); }
   // Proposes a tier state that is derived from LatestTier. Errors as Replica::Propose.
   absl::Status ProposeTier(storage::TierState state);
   // Appends an entry that makes every replica expire the producers whose last batch is below the
@@ -96,6 +101,7 @@ class PartitionWriter {
 
   bool NeedsHungDisk() const;
   absl::Status CheckProduce(size_t batch_bytes, Acks acks) const;
+  bool IsExemptFromPause(const RecordBatchView& batch) const;
   absl::Status CheckRecords(const Bytes& batch, Acks acks) const;
   void ProposeOrQueue(PendingBatch pending);
   bool Propose(PendingBatch& pending);
@@ -131,7 +137,7 @@ class PartitionWriter {
   storage::SegmentInfo planned_;
   LogIndex planned_through_;
   std::optional<storage::LogStartRow> proposed_start_;  // The last one of this term.
-  bool is_awaiting_uploads_ = false;
+  std::optional<UploadPause> pause_;
   bool needs_hung_disk_ = false;  // At the last OnProgress.
 };
 

@@ -193,6 +193,11 @@ std::optional<ProducerState::Open> ProducerState::OpenTransactionOf(int64_t prod
               history.decision_offset()};
 }
 
+Offset ProducerState::LastOffsetOf(int64_t producer_id) const {
+  const auto found = producers_.find(producer_id);
+  return found == producers_.end() ? Offset(-1) : found->second->newest().last_offset;
+}
+
 Offset ProducerState::TransactionStart(int64_t producer_id, int16_t epoch) const {
   const auto found = producers_.find(producer_id);
   if (found == producers_.end() || found->second->epoch() != epoch) return Offset(-1);

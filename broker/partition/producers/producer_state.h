@@ -162,6 +162,8 @@ class ProducerState {
   bool Has(LogIndex index, const ProducerBatch& batch) const;
 
   bool Knows(int64_t producer_id) const { return producers_.contains(producer_id); }
+  // The last offset that the producer has written, or -1.
+  Offset LastOffsetOf(int64_t producer_id) const;
   std::optional<Open> OpenTransactionOf(int64_t producer_id) const;
   // The first offset of the producer's open transaction, if it has that epoch; otherwise -1.
   Offset TransactionStart(int64_t producer_id, int16_t epoch) const;

@@ -62,8 +62,6 @@ class TransactionIndex {
   bool IsFull(const TransactionLimits& limits) const {
     return open_at_log_end_.size() >= limits.open_max || aborted_.size() >= limits.aborted_max;
   }
-  // Whether the producer has a transaction that is open at the log end.
-  bool IsOpen(int64_t producer_id) const { return open_at_log_end_.contains(producer_id); }
   size_t aborted_count() const { return aborted_.size(); }
   // Whether there are no open transactions, no aborted ones, and no uncommitted changes.
   bool empty() const { return open_.empty() && aborted_.empty() && uncommitted_.empty(); }

@@ -58,11 +58,6 @@ void SegmentUploader::RollIfDue() {
 
 void SegmentUploader::Observe() {
   const std::vector<SegmentInfo> local = context_.log().Segments();
-  MeasureLag(local);
-  PauseProducersIfNeeded(local);
-}
-
-void SegmentUploader::MeasureLag(LocalSegments local) {
   int64_t bytes = 0;
   int64_t count = 0;
   for (const SegmentInfo& segment : local) {
@@ -72,24 +67,27 @@ void SegmentUploader::MeasureLag(LocalSegments local) {
   }
   lag_bytes_.Set(bytes);
   lag_segments_.Set(count);
+  writer_.SetPause(DecidePause(local, count));
 }
 
 // A replica with a full disk could not write the entries that commit uploads and free space. A
 // segment that waits for an open transaction counts too, because the later ones wait behind it.
-void SegmentUploader::PauseProducersIfNeeded(LocalSegments local) {
+std::optional<UploadPause> SegmentUploader::DecidePause(LocalSegments local, int64_t lag_segments) {
   is_disk_low_ = std::ranges::any_of(context_.remote->env().low_disks(), [this](NodeId node) {
     return node == context_.remote->env().self || context_.leadership.isr().Contains(node);
   });
-  const bool is_waiting = is_disk_low_ && lag_segments_.value() > 0;
+  const bool is_waiting = is_disk_low_ && lag_segments > 0;
   const bool is_recovering = is_disk_low_ && context_.now() < space_freed_at_;
-  const bool is_behind_transaction =
-      is_waiting && lag_segments_.value() > 1 && FindNextUpload(local) == nullptr;
+  const bool is_blocked = is_waiting && FindNextUpload(local) == nullptr;
   if (is_waiting && (task_.has_failed() || !cleaner_.is_store_checked() || is_recovering ||
-                     is_behind_transaction)) {
+                     (is_blocked && lag_segments > 1))) {
     space_freed_at_ =
         context_.now() + BoundedMillis(context_.partition.config->file_delete_delay_ms);
   }
-  writer_.SetAwaitingUploads(is_waiting || is_recovering);
+  if (is_blocked && StableEnd() < context_.partition.offsets.high_watermark()) {
+    return UploadPause{.blocked_at = StableEnd()};
+  }
+  return is_waiting || is_recovering ? std::optional(UploadPause{}) : std::nullopt;
 }
 
 // A disk that is nearly full overrides the copy lag.

@@ -22,7 +22,7 @@ class SegmentUploader {
   // No upload begins until `cleaner` has checked the store.
   SegmentUploader(const TierContext& context, const ProducerKeeper& producers,
                   PartitionWriter& writer, RemoteCleaner& cleaner);
-  ~SegmentUploader() { writer_.SetAwaitingUploads(false); }
+  ~SegmentUploader() { writer_.SetPause(std::nullopt); }
 
   // Looks for work no later than `when`.
   void StepAt(MonoTime when) { task_.StepAt(when); }
@@ -36,8 +36,7 @@ class SegmentUploader {
   bool IsCopying() const;
   Offset StableEnd() const;
   std::optional<RetentionStep> DecideLocalRetention(LocalSegments local) const;
-  void MeasureLag(LocalSegments local);
-  void PauseProducersIfNeeded(LocalSegments local);
+  std::optional<UploadPause> DecidePause(LocalSegments local, int64_t lag_segments);
   const storage::SegmentInfo* FindNextUpload(LocalSegments local) const;
   void Step();
   bool Upload(const storage::SegmentInfo& segment);

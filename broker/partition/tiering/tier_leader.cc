@@ -46,7 +46,7 @@ void TierLeader::StepAll(MonoTime when) {
   if (uploader_) {
     uploader_->StepAt(when);
     uploader_->Observe();
-    if (writer_.is_awaiting_uploads()) poll_.ArmNoLaterThan(context_.now() + kTierPollInterval);
+    if (writer_.is_paused()) poll_.ArmNoLaterThan(context_.now() + kTierPollInterval);
   }
   const bool has_remote = mode() == Mode::kOn && oldest_ && state_->start < state_->end;
   size_bytes_.Set(has_remote ? state_->end_position - oldest_->position : 0);

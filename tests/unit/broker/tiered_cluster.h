@@ -123,27 +123,31 @@ class TieredClusterTest : public ::testing::Test {
     }
   }
 
-  void WriteInTransaction(BatchBuilder batch, int32_t sequence = 0) {
+  absl::StatusOr<ProduceResult> ProduceInTransaction(BatchBuilder batch, int32_t sequence,
+                                                     int64_t producer) {
     batch.more_attributes |= 0x10;
-    batch.producer_id = 7;
+    batch.producer_id = producer;
     batch.producer_epoch = 0;
     batch.base_sequence = sequence;
     const auto deadline = cluster_.clock().Mono() + Millis(60'000);
-    ASSERT_THAT(Await<absl::StatusOr<ProduceResult>>([&](auto done) {
-                  Leader()->ProduceInTransaction(Leader()->EnterTransaction({7, 0}, 0),
-                                                 batch.Build(), Acks::kAll, deadline, done);
+    return Await<absl::StatusOr<ProduceResult>>([&](auto done) {
+      Leader()->ProduceInTransaction(Leader()->EnterTransaction({producer, 0}, 0), batch.Build(),
+                                     Acks::kAll, deadline, done);
+    });
+  }
+  void WriteInTransaction(BatchBuilder batch, int32_t sequence = 0, int64_t producer = 7) {
+    ASSERT_THAT(ProduceInTransaction(std::move(batch), sequence, producer), IsOk());
+  }
+  void EndTransaction(TransactionResult result, int64_t producer = 7) {
+    const auto deadline = cluster_.clock().Mono() + Millis(60'000);
+    ASSERT_THAT(Await<absl::Status>([&](auto done) {
+                  Leader()->EndTransaction({.producer_id = producer,
+                                            .producer_epoch = 0,
+                                            .coordinator_epoch = 1,
+                                            .result = result},
+                                           deadline, done);
                 }),
                 IsOk());
-  }
-  void EndTransaction(TransactionResult result) {
-    const auto deadline = cluster_.clock().Mono() + Millis(60'000);
-    ASSERT_THAT(
-        Await<absl::Status>([&](auto done) {
-          Leader()->EndTransaction(
-              {.producer_id = 7, .producer_epoch = 0, .coordinator_epoch = 1, .result = result},
-              deadline, done);
-        }),
-        IsOk());
   }
 
   // One fetch, as the gateway runs it.

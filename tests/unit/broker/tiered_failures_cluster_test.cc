@@ -217,6 +217,28 @@ TEST_F(TieredFailuresTest, ProducersPauseWhileAnOpenTransactionDelaysTheUploads)
   EXPECT_THAT(Produce(), IsOk());
 }
 
+// The second producer's transaction may be the one that delays the uploads of another partition.
+TEST_F(TieredFailuresTest, ATransactionThatDelaysTheUploadsPausesOnlyYoungerTransactions) {
+  constexpr int64_t kSecond = 8;
+  Start();
+  WriteInTransaction(BatchAt(0));
+  Write(20);
+  PauseForDiskOf(Follower());
+  WriteInTransaction(BatchAt(22), /*sequence=*/0, kSecond);
+  EndTransaction(TransactionResult::kCommit, kSecond);
+  EXPECT_THAT(ProduceInTransaction(BatchAt(24), /*sequence=*/1, kSecond),
+              FailsWith(Errc::kStorage));
+}
+
+TEST_F(TieredFailuresTest, NoTransactionBeginsWhileProducersPauseForTheStore) {
+  Start();
+  FailAll();
+  Write(20);
+  PauseForDiskOf(Follower());
+  EXPECT_THAT(ProduceInTransaction(BatchAt(20), /*sequence=*/0, /*producer=*/7),
+              FailsWith(Errc::kStorage));
+}
+
 TEST_F(TieredFailuresTest, AFailedReadIsAProblemForHalfAMinute) {
   Start();
   Write(20);
