@@ -92,7 +92,12 @@ void LogRemover::RemoveLeftover(const storage::LogIdentity& identity) {
 }
 
 void LogRemover::FinishDeletions(std::vector<std::string> paths) {
-  for (std::string& path : paths) reaper_.Reap(std::move(path), Duration(0));
+  for (std::string& path : paths) {
+    std::string name = path.substr(path.rfind('/') + 1);
+    name.resize(name.size() - storage::kGivenUpSuffix.size());
+    // An operator's file can have the same suffix.
+    if (storage::ParseLogFolderName(name)) reaper_.Reap(std::move(path), Duration(0));
+  }
 }
 
 void LogRemover::Stop(Task stopped) {

@@ -260,6 +260,16 @@ TEST_F(TopicCostTest, TheNextStartRemovesLogsOfTopicsThatWereBeingDeleted) {
   EXPECT_THAT(Directories(""), Contains(StartsWith("first-0.")));
 }
 
+TEST_F(TopicCostTest, AStartDeletesOnlyTheRenamedDirectoriesOfReplicas) {
+  for (const char* path : {"/data/old-notes.deleted", "/data/old-0.99.deleted"}) {
+    ASSERT_THAT(storage::ReplaceFile(cluster_.files(kOnly), path, "text"), IsOk());
+  }
+  Restart();
+  const MonoTime idle_until = In(5000);
+  Measure([&] { return cluster_.clock().Mono() >= idle_until; });
+  EXPECT_THAT(Directories("old"), ::testing::ElementsAre("old-notes.deleted"));
+}
+
 TEST_F(TopicCostTest, ATopicThatIsDeletedBeforeItsLogsAreOpenLeavesNothingBehind) {
   core().AskController(CreateTopics{{{.name = "brief0", .num_partitions = 60}}}, In(60'000), 0,
                        [](const auto&) {});
