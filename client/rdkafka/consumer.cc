@@ -26,6 +26,9 @@ using std::chrono::milliseconds;
 constexpr milliseconds kLookupTimeout{2000};
 constexpr milliseconds kCommittedTimeout{10'000};
 constexpr milliseconds kCloseTimeout{5000};
+// In a cooperative group, a new member gets its partitions in a second rebalance, of which it
+// learns with its next heartbeat.
+constexpr milliseconds kSecondRebalanceTimeout{10'000};
 constexpr int kClosePollMs = 5;
 // A tenth of the limits of librdkafka's queue of fetched records.
 constexpr size_t kRecordsPerFetchWakeUp = 10'000;
@@ -130,6 +133,10 @@ class NativeConsumer final : public Consumer, private HandleOwner {
 
   absl::StatusOr<const client::Record*> Poll(milliseconds timeout) override {
     RETURN_IF_ERROR(subscription_->Refresh());
+    if (empty_assignment_at_ && clock_.Mono() >= *empty_assignment_at_) {
+      empty_assignment_at_.reset();
+      rebalanced_(0, /*is_given=*/true);
+    }
     if (at_end_ && HasReadFirstEnd()) {
       at_end_(std::string(record_.topic), record_.partition, record_.offset + 1);
       return nullptr;
@@ -313,7 +320,9 @@ class NativeConsumer final : public Consumer, private HandleOwner {
     if (is_assignment && partitions->cnt > 0 && !is_closing_ && starts_->AreNeeded()) {
       ResetOffsets(*partitions);
     }
-    if (std::string_view(rd_kafka_rebalance_protocol(handle)) == "COOPERATIVE") {
+    const bool is_cooperative =
+        std::string_view(rd_kafka_rebalance_protocol(handle)) == "COOPERATIVE";
+    if (is_cooperative) {
       rd_kafka_error_t* const error = is_assignment
                                           ? rd_kafka_incremental_assign(handle, partitions)
                                           : rd_kafka_incremental_unassign(handle, partitions);
@@ -323,11 +332,19 @@ class NativeConsumer final : public Consumer, private HandleOwner {
     }
     if (is_assignment && settings_.commits) StorePositions(*partitions);
     first_ends_.clear();
-    if (!rebalanced_) return;
-    rd_kafka_topic_partition_list_t* assigned = nullptr;
-    if (rd_kafka_assignment(handle, &assigned) != RD_KAFKA_RESP_ERR_NO_ERROR) return;
-    rebalanced_(static_cast<size_t>(assigned->cnt), is_assignment);
-    rd_kafka_topic_partition_list_destroy(assigned);
+    if (rebalanced_) ReportAssignment(handle, is_assignment, is_cooperative);
+  }
+
+  void ReportAssignment(rd_kafka_t* handle, bool is_given, bool is_cooperative) {
+    rd_kafka_topic_partition_list_t* listed = nullptr;
+    if (rd_kafka_assignment(handle, &listed) != RD_KAFKA_RESP_ERR_NO_ERROR) return;
+    const PartitionList assigned(listed);
+    empty_assignment_at_.reset();
+    if (is_given && is_cooperative && assigned->cnt == 0) {
+      empty_assignment_at_ = clock_.Mono() + kSecondRebalanceTimeout;
+    } else {
+      rebalanced_(static_cast<size_t>(assigned->cnt), is_given);
+    }
   }
 
   void Warn(std::string_view line) override { warn_(line); }
@@ -340,6 +357,7 @@ class NativeConsumer final : public Consumer, private HandleOwner {
   std::unique_ptr<rd_kafka_message_t, DestroyMessage> message_;
   client::Record record_;
   std::map<std::pair<const rd_kafka_topic_t*, int32_t>, int64_t> first_ends_;
+  std::optional<MonoTime> empty_assignment_at_;  // Poll reports it then.
   ConsumerSettings settings_;
   const SystemClock clock_{};
   std::optional<client::Client> client_;  // Sends the requests that librdkafka does not.

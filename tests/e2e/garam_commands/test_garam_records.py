@@ -197,6 +197,21 @@ def test_a_member_without_partitions_prints_a_notice(healthy):
     assert err + first.stderr.read() == b"All partitions are assigned to other members of the group.\n"
 
 
+def test_a_new_member_of_a_cooperative_group_waits_for_its_partition(healthy, tmp_path):
+    healthy.create_topic("shared", 2)
+    garam(healthy, "produce", "shared", "a")
+    settings = tmp_path / "client.properties"
+    settings.write_text("partition.assignment.strategy=org.apache.kafka.clients.consumer.CooperativeStickyAssignor\n")
+    consume = ["consume", "shared", "--group", "sharers", "--command-config", settings]
+    first = start(healthy.bootstrap(), *consume)
+    assert first.stdout.readline() == b"a\n"
+    second = start(healthy.bootstrap(), *consume, "--end")
+    _, err = second.communicate(timeout=2 * WAIT)
+    first.terminate()
+    assert first.wait(WAIT) == 128 + signal.SIGTERM
+    assert (second.returncode, err) == (0, b"")
+
+
 def test_verbose_times_and_keys(healthy):
     healthy.create_topic("shown", 1)
     garam(healthy, "produce", "shown", "-k", "k", "-H", "h=1", "v")
