@@ -36,7 +36,8 @@ namespace {
 constexpr size_t kBlockCacheBytes = 4 << 20;
 constexpr size_t kMemtableBytes = 2 << 20;
 constexpr size_t kAllMemtablesBytes = 8 << 20;
-constexpr size_t kJournalBytesMax = 16 << 20;
+// A start after a crash replays the journal, which takes about 50 ms for each MiB.
+constexpr size_t kJournalBytesMax = 1 << 20;
 
 // RocksDB is not built for ThreadSanitizer: what its own locks order looks like races between our
 // threads, as when one of them writes the batches of several. While one of these lives, the
@@ -170,7 +171,8 @@ rocksdb::ColumnFamilyOptions SmallFamily(const std::shared_ptr<rocksdb::Cache>& 
   rocksdb::ColumnFamilyOptions options;
   options.write_buffer_size = kMemtableBytes;
   options.arena_block_size = 64 << 10;
-  options.max_write_buffer_number = 2;
+  // A full journal flushes all families. Writes, which include votes, stop if no buffer is free.
+  options.max_write_buffer_number = 3;
   options.target_file_size_base = 8 << 20;
   options.compression = rocksdb::kNoCompression;
   rocksdb::BlockBasedTableOptions table;

@@ -134,6 +134,24 @@ TEST(RocksKvStoreTest, CreatingAStoreLogsNoError) {
   EXPECT_THAT(logged, testing::Not(testing::HasSubstr("[ERROR]")));
 }
 
+TEST(RocksKvStoreTest, ARarelyWrittenFamilyDoesNotKeepOldJournals) {
+  const TemporaryFolder directory;
+  const auto kv = OpenRocksKvStore(directory.path() + "/kv");
+  ASSERT_TRUE(kv.ok()) << kv.status();
+  for (int i = 0; i < 12'000; ++i) {
+    KvBatch batch;
+    batch.Put(i == 0 ? KvFamily::kHardState : KvFamily::kPartition, "key", std::string(1000, 'v'));
+    ASSERT_TRUE((*kv)->Write(batch, /*sync=*/false).ok());
+  }
+  uintmax_t journal_bytes = 0;
+  for (const auto& file : std::filesystem::directory_iterator(directory.path() + "/kv")) {
+    std::error_code deleted;
+    const uintmax_t bytes = file.file_size(deleted);
+    if (!deleted && file.path().extension() == ".log") journal_bytes += bytes;
+  }
+  EXPECT_LT(journal_bytes, 8U << 20);
+}
+
 TEST(RocksKvStoreTest, ItGoesOnWhenThereAreDescriptorsAgain) {
   SKIP_WHERE_CHECKS_NEED_DESCRIPTORS();
   TemporaryFolder folder;
