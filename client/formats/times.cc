@@ -23,7 +23,7 @@ int64_t FloorDivide(int64_t value, int64_t divisor) {
   std::array<char, kNanoDigits + 1> text = {before};
   auto rest = static_cast<uint32_t>(value);
   for (int i = count; i > 0; --i, rest /= 10) text[i] = static_cast<char>('0' + rest % 10);
-  out.Raw({text.data(), static_cast<size_t>(count) + 1});
+  out.Raw(std::string_view(text.data(), text.size()).substr(0, static_cast<size_t>(count) + 1));
 }
 
 bool StartDate(int64_t days, JsonWriter& out) {

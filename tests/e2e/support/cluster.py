@@ -6,6 +6,7 @@ Everything started is ended by `close`.
 """
 import os
 import pathlib
+import re
 import signal
 import time
 import urllib.error
@@ -141,6 +142,10 @@ class Cluster:
 
     def close(self):
         stop_all(self.brokers.values(), signal.SIGKILL)
+        # A test that stops brokers itself would not notice that a sanitizer has ended one.
+        for broker in self.brokers.values():
+            report = re.search(r"(?s)(\w+Sanitizer: |: runtime error: ).{,8000}", broker.log_text())
+            assert not report, f"{broker.log}: {report[0]}"
 
     def __getitem__(self, node):
         return self.brokers[node]
