@@ -63,6 +63,7 @@ class Failover {
     absl::Status status;
     const bool is_in_time = traffic_.RunUntil(async::NowNs() + plan_.timeout_ns, [&] {
       status = hooks_.is_cancelled() ? absl::CancelledError("stopped") : brokers_.Check();
+      status.Update(traffic_.Check());
       if (!status.ok()) return true;
       const absl::StatusOr<bool> done = is_done();
       status = done.status();

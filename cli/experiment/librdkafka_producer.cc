@@ -5,7 +5,9 @@
 
 #include "client/async/batch.h"
 #include "client/async/poller.h"
+#include "common/check.h"
 #include "common/status.h"
+#include "common/text/numbers.h"
 
 namespace garam::experiment {
 
@@ -14,10 +16,12 @@ absl::StatusOr<std::unique_ptr<LibrdkafkaProducer>> LibrdkafkaProducer::Start(
     int64_t start_ns, int64_t interval_ns) {
   std::unique_ptr<LibrdkafkaProducer> producer(
       new LibrdkafkaProducer(std::move(ledgers), start_ns, interval_ns));
-  const auto delivered = [to = producer.get()](int32_t partition, int64_t offset,
-                                               bool is_acknowledged) {
+  const auto delivered = [to = producer.get()](int32_t partition, std::string_view key,
+                                               int64_t offset, bool is_acknowledged) {
+    int64_t number = 0;
+    GARAM_CHECK(ParseNumber(key, number), "key {}", key);
     const MutexLock lock(to->mutex_);
-    to->deliveries_.push_back({partition, offset, is_acknowledged, async::NowNs()});
+    to->deliveries_.push_back({partition, number, offset, is_acknowledged, async::NowNs()});
   };
   ASSIGN_OR_RETURN(producer->producer_,
                    rdkafka::Producer::Make(properties, topic, client::TcpNetwork(), delivered));
@@ -31,12 +35,9 @@ int64_t LibrdkafkaProducer::Poll(int64_t now_ns) {
     deliveries.swap(deliveries_);
   }
   for (const Delivery& delivery : deliveries) {
-    if (delivery.partition < 0) continue;
-    const auto partition = static_cast<size_t>(delivery.partition);
-    const int64_t number = reported_[partition]++;
     if (!delivery.is_acknowledged) continue;
-    ledgers_[partition]->OnAcknowledged({.offset = delivery.offset, .first = number},
-                                        delivery.at_ns);
+    ledgers_[static_cast<size_t>(delivery.partition)]->OnAcknowledged(
+        {.offset = delivery.offset, .first = delivery.number}, delivery.at_ns);
   }
   delivered_ += static_cast<int64_t>(deliveries.size());
   if (is_stopped_) return std::numeric_limits<int64_t>::max();

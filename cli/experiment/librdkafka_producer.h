@@ -32,24 +32,21 @@ class LibrdkafkaProducer {
   void Stop() { is_stopped_ = true; }
   // True if every record that was sent has been acknowledged or has failed.
   bool is_idle() const { return sent_ == delivered_; }
+  absl::Status FatalError() const { return producer_->FatalError(); }
 
  private:
   struct Delivery {
-    int32_t partition = -1;  // -1 if the record could not be queued.
-    int64_t offset = -1;     // Negative if the broker returned none.
+    int32_t partition = 0;
+    int64_t number = 0;   // Failures can be reported before earlier acknowledgements.
+    int64_t offset = -1;  // Negative if the broker returned none.
     bool is_acknowledged = false;
     int64_t at_ns = 0;
   };
 
   LibrdkafkaProducer(std::vector<Ledger*> ledgers, int64_t start_ns, int64_t interval_ns)
-      : ledgers_(std::move(ledgers)),
-        reported_(ledgers_.size()),
-        start_ns_(start_ns),
-        interval_ns_(interval_ns) {}
+      : ledgers_(std::move(ledgers)), start_ns_(start_ns), interval_ns_(interval_ns) {}
 
   const std::vector<Ledger*> ledgers_;
-  // Delivery reports so far, by partition. An idempotent producer reports in the order of sending.
-  std::vector<int64_t> reported_;
   const int64_t start_ns_;
   const int64_t interval_ns_;
   bool is_stopped_ = false;

@@ -64,6 +64,10 @@ class Traffic {
   const TrafficOptions& options() const { return options_; }
   // False with librdkafka, which retries a rejected request without reporting it.
   bool sees_rejections() const { return librdkafka_ == nullptr; }
+  // An error if the producer has failed for good.
+  absl::Status Check() const {
+    return librdkafka_ == nullptr ? absl::OkStatus() : librdkafka_->FatalError();
+  }
   const std::vector<Partition>& partitions() const { return partitions_; }
   // The latest metadata, and when it arrived.
   const async::ClusterState& cluster() const { return cluster_; }

@@ -1,5 +1,6 @@
 #include "client/rdkafka/producer.h"
 
+#include <array>
 #include <atomic>
 #include <thread>
 #include <utility>
@@ -41,13 +42,24 @@ class NativeProducer final : public Producer, private HandleOwner {
     if (rd_kafka_produce(topic_.get(), partition, RD_KAFKA_MSG_F_COPY | RD_KAFKA_MSG_F_BLOCK,
                          const_cast<char*>(value.data()), value.size(), key.data(), key.size(),
                          nullptr) != 0) {
-      delivered_(-1, -1, false);
+      delivered_(partition, key, -1, false);
     }
+  }
+
+  absl::Status FatalError() const override {
+    std::array<char, 1024> reason{};
+    if (rd_kafka_fatal_error(handle_.get(), reason.data(), reason.size()) ==
+        RD_KAFKA_RESP_ERR_NO_ERROR) {
+      return absl::OkStatus();
+    }
+    return absl::UnavailableError(std::string("librdkafka's producer has failed: ") +
+                                  reason.data());
   }
 
  private:
   void OnDelivery(const rd_kafka_message_t& message) override {
-    delivered_(message.partition, message.offset, message.err == RD_KAFKA_RESP_ERR_NO_ERROR);
+    delivered_(message.partition, {static_cast<const char*>(message.key), message.key_len},
+               message.offset, message.err == RD_KAFKA_RESP_ERR_NO_ERROR);
   }
 
   // An experiment breaks connections on purpose.

@@ -18,8 +18,8 @@ namespace garam::rdkafka {
 
 class Producer {
  public:
-  // `partition` is -1 if the record could not be queued.
-  using Delivered = std::function<void(int32_t partition, int64_t offset, bool is_acknowledged)>;
+  using Delivered = std::function<void(int32_t partition, std::string_view key, int64_t offset,
+                                       bool is_acknowledged)>;
 
   // Reads bootstrap.servers, acks and the security settings from `properties`. Otherwise it has the
   // defaults of Kafka's producer, except for linger.ms=0.
@@ -32,6 +32,8 @@ class Producer {
 
   // Copies the record, and blocks while the buffer is full.
   virtual void Send(int32_t partition, std::string_view key, std::string_view value) = 0;
+  // The error after which librdkafka sends nothing any more.
+  virtual absl::Status FatalError() const = 0;
 };
 
 }  // namespace garam::rdkafka
