@@ -13,8 +13,8 @@ import urllib.parse
 
 import jsonschema
 
-from support import secure
-from support.cluster import PATIENCE, eventually, program
+from support import garam_tools, secure
+from support.cluster import PATIENCE, eventually
 from support.paths import ROOT
 from tools.cluster.ports import HOST, free_ports
 
@@ -55,8 +55,8 @@ def basic(user, password=None):
 
 def run_command(line, cwd=None, stdin=""):
     """Runs a command that a page shows, in bash. Returns its output; it must succeed."""
-    directory = pathlib.Path(program()).parent
-    path = os.pathsep.join([str(directory), str(directory.parents[1] / "bin"), os.environ["PATH"]])
+    commands = pathlib.Path(garam_tools.program()).parents[1] / "bin"
+    path = os.pathsep.join([str(commands), os.environ["PATH"]])
     ended = subprocess.run(["bash", "-ec", line], env={**os.environ, "PATH": path}, cwd=cwd, input=stdin, text=True,
                            errors="replace", capture_output=True, timeout=60 * PATIENCE, check=False)
     assert ended.returncode == 0, f"{line}\n{ended.stdout}{ended.stderr}"
