@@ -28,7 +28,8 @@ namespace garam {
 
 // The leader rejects producers until uploads have freed disk space.
 struct UploadPause {
-  // The first offset of the open transaction that prevents the next upload.
+  // The first offset of the open transaction that prevents the next upload. Without it, no
+  // transaction can begin.
   std::optional<Offset> blocked_at;
 };
 

@@ -7,6 +7,7 @@
 
 #include "common/clock.h"
 #include "common/ids.h"
+#include "common/types/disk_level.h"
 #include "raft/types.h"
 
 namespace garam {
@@ -31,9 +32,9 @@ struct NodeCondition {
   friend bool operator==(const NodeCondition&, const NodeCondition&) = default;
 };
 
-// Both are false in a cluster that has never had a tiered topic.
+// It has these defaults in a cluster that has never had a tiered topic.
 struct TieringCondition {
-  bool has_low_disk = false;  // The disk is nearly full.
+  DiskLevel disk = DiskLevel::kAmple;
   bool has_failures = false;  // The last attempt of an upload, a deletion or a read has failed.
 
   friend bool operator==(const TieringCondition&, const TieringCondition&) = default;

@@ -6,6 +6,7 @@
 #include <memory>
 #include <utility>
 
+#include "absl/container/flat_hash_set.h"
 #include "common/crc32c.h"
 #include "common/records/record_batch.h"
 #include "common/status.h"
@@ -38,6 +39,11 @@ class BlockBuilder {
     Add(frame.view());
     if (!frame.batch) return;
     const RecordBatchView batch(frame.at);
+    if (batch.control()) {
+      open_producers_.erase(batch.producer_id());
+    } else if (batch.transactional()) {
+      open_producers_.insert(batch.producer_id());
+    }
     BlockInfo& block = blocks_.back();
     block.end = batch.next_offset();
     if (batch.record_count() > 0 && !batch.control()) {
@@ -54,12 +60,14 @@ class BlockBuilder {
     blocks_.push_back(EmptyBlock(block.position + block.size, block.end));
   }
 
+  bool has_open_transaction() const { return !open_producers_.empty(); }
   std::vector<BlockInfo> Take() { return std::move(blocks_); }
 
  private:
   const Offset end_;
   const size_t block_bytes_;
   std::vector<BlockInfo> blocks_;
+  absl::flat_hash_set<int64_t> open_producers_;
 };
 
 // Reads each block again, and checks that it has not changed since it was verified. The footer
@@ -112,7 +120,7 @@ SegmentFooter FooterOfSealed(const SealedSegment& segment) {
           segment.end.max_timestamp_offset};
 }
 
-absl::StatusOr<std::vector<BlockInfo>> ScanBlocks(File& file, const SegmentUpload& upload) {
+absl::StatusOr<BlockBuilder> ScanBlocks(File& file, const SegmentUpload& upload) {
   const SealedSegment& segment = upload.segment;
   const SegmentFooter footer = FooterOfSealed(segment);
   BlockBuilder builder(segment, upload.block_bytes);
@@ -120,7 +128,7 @@ absl::StatusOr<std::vector<BlockInfo>> ScanBlocks(File& file, const SegmentUploa
   RETURN_IF_ERROR(CheckFrames(file, {segment.header, footer, segment.size_bytes}, upload.terms,
                               [&builder](const Frame& frame) { builder.Add(frame); }));
   builder.Add(EncodeFooter(footer).view());
-  return builder.Take();
+  return builder;
 }
 
 }  // namespace
@@ -128,21 +136,24 @@ absl::StatusOr<std::vector<BlockInfo>> ScanBlocks(File& file, const SegmentUploa
 absl::StatusOr<RemoteSegment> UploadSegment(const PartitionObjects& objects, SegmentUpload upload) {
   const SealedSegment& local = upload.segment;
   ASSIGN_OR_RETURN(const std::shared_ptr<File> file, local.file->Get());
-  Trailer trailer{.blocks = {}, .aborted = std::move(upload.aborted)};
-  ASSIGN_OR_RETURN(trailer.blocks, ScanBlocks(*file, upload));
+  ASSIGN_OR_RETURN(BlockBuilder scanned, ScanBlocks(*file, upload));
+  // An unclean election can lose a marker, and give its transaction another result.
+  const Offset history_end = scanned.has_open_transaction() ? upload.log_end : local.end.offset;
+  Trailer trailer{.blocks = scanned.Take(), .aborted = std::move(upload.aborted)};
   const Bytes trailer_bytes = Bytes::Take(EncodeTrailer(trailer));
   const bool has_timestamps = local.end.max_timestamp_ms >= 0;
   const RemoteSegment segment{
       .end = local.end.offset,
       .base = local.header.base_offset,
-      .epoch = upload.terms.TermOfOffset(local.end.offset - 1),
+      .epoch = upload.terms.TermOfOffset(history_end - 1),
       .generation = upload.generation,
       .position = upload.position,
       .segment_bytes = local.size_bytes,
       .trailer_bytes = static_cast<int64_t>(trailer_bytes.size()),
       .has_timestamps = has_timestamps,
       .time_ms = has_timestamps ? local.end.max_timestamp_ms : upload.modified_ms,
-      .checksum = Crc32c(trailer_bytes.view())};
+      .checksum = Crc32c(trailer_bytes.view()),
+      .later_offsets = history_end.value() - local.end.offset.value()};
   SegmentBody body(*file, local.file->path(), std::move(trailer.blocks),
                    EncodeFooter(FooterOfSealed(local)), trailer_bytes);
   RETURN_IF_ERROR(objects.Put(NameOf(segment), body));

@@ -1,5 +1,5 @@
-// Uploads a sealed segment. The bytes and the name of its object depend only on the segment, so two
-// leaders that upload it store the same object.
+// Uploads a sealed segment. Two leaders that upload it store the same object, except that the name
+// has the uploader's log end if a transaction is open at the end of the segment.
 //
 // Threads: any. It blocks.
 // Errors:  IsDamaged if the local file is damaged; otherwise those of FileSystem and ObjectStore.
@@ -22,6 +22,7 @@ struct SegmentUpload {
   int64_t modified_ms = 0;
   TermRows terms;
   std::vector<AbortedTransaction> aborted;  // See Trailer.
+  Offset log_end{};  // It is above the markers of the segment's transactions.
   int64_t generation = 0;
   int64_t position = 0;  // See RemoteSegment.
   // A block ends with the batch that reaches this size.

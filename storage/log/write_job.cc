@@ -7,6 +7,7 @@
 #include "common/mutation.h"
 #include "common/status.h"
 #include "storage/files/file_reaper.h"
+#include "storage/files/free_space.h"
 
 namespace garam::storage {
 namespace {
@@ -74,7 +75,9 @@ absl::Status WriteJob::RunOp(FileSystem& fs, KvStore& kv, const std::string& dir
     case WriteOp::Kind::kGiveUp: {
       *names_changed = true;
       std::erase(dirty, op.file);
-      given_up.push_back({GivenUpPath(op.file->path()), nullptr, op.file});
+      const absl::StatusOr<FileSystem::Space> space = fs.SpaceOf(dir);
+      given_up.push_back({GivenUpPath(op.file->path()), nullptr, op.file,
+                          space.ok() && LevelOf(*space) != DiskLevel::kAmple});
       absl::Status renamed = fs.Rename(op.file->path(), given_up.back().path);
       return absl::IsNotFound(renamed) ? absl::OkStatus() : renamed;
     }

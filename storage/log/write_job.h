@@ -71,6 +71,7 @@ class WriteJob {
     std::string path;            // Empty: the name is gone.
     std::shared_ptr<File> file;  // Only then.
     std::weak_ptr<const void> users;
+    bool needs_space = false;  // The disk is low, so the file is deleted without a delay.
   };
   std::vector<GivenUp> given_up;
 

@@ -186,8 +186,8 @@ void WritePipeline::ReapFiles(WriteJob& job) {
     if (gone.file != nullptr) {
       reaper_.Free(std::move(gone.file), std::move(gone.users));
     } else {
-      reaper_.Reap(std::move(gone.path), BoundedMillis(context_.options.file_delete_delay_ms),
-                   std::move(gone.users));
+      const int64_t delay_ms = gone.needs_space ? 0 : context_.options.file_delete_delay_ms;
+      reaper_.Reap(std::move(gone.path), BoundedMillis(delay_ms), std::move(gone.users));
     }
   }
 }

@@ -25,7 +25,8 @@ bool IsPlausible(const RemoteSegment& segment) {
   const auto is_size = [](int64_t bytes) { return bytes > 0 && bytes < kPartBytesMax; };
   return Offset(0) <= segment.base && segment.base < segment.end && segment.position >= 0 &&
          segment.position < kPositionMax && is_size(segment.segment_bytes) &&
-         is_size(segment.trailer_bytes) && segment.time_ms >= 0;
+         is_size(segment.trailer_bytes) && segment.time_ms >= 0 && segment.later_offsets >= 0 &&
+         segment.later_offsets <= std::numeric_limits<int64_t>::max() - segment.end.value();
 }
 
 }  // namespace
@@ -41,10 +42,11 @@ std::string PartitionPrefix(uint64_t store_id, const TopicId& topic, int32_t par
 }
 
 std::string NameOf(const RemoteSegment& segment) {
-  return fmt::format("{:020}-{}-{}-{}-{}-{}-{}-{}{}-{:08x}.log", segment.end.value(),
+  return fmt::format("{:020}-{}-{}-{}-{}-{}-{}-{}{}-{:08x}-{}.log", segment.end.value(),
                      segment.base.value(), segment.epoch.value(), segment.generation,
                      segment.position, segment.segment_bytes, segment.trailer_bytes,
-                     segment.has_timestamps ? 't' : 'm', segment.time_ms, segment.checksum);
+                     segment.has_timestamps ? 't' : 'm', segment.time_ms, segment.checksum,
+                     segment.later_offsets);
 }
 
 std::optional<RemoteSegment> ParseSegmentName(std::string_view name) {
@@ -62,6 +64,7 @@ std::optional<RemoteSegment> ParseSegmentName(std::string_view name) {
   rest.remove_prefix(1);
   segment.time_ms = TakeNumber<int64_t>(rest);
   segment.checksum = TakeNumber<uint32_t>(rest, 16);
+  segment.later_offsets = TakeNumber<int64_t>(rest);
   if (!IsPlausible(segment) || NameOf(segment) != name) return std::nullopt;
   return segment;
 }

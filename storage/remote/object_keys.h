@@ -24,10 +24,12 @@ std::string PartitionPrefix(uint64_t store_id, const TopicId& topic, int32_t par
 struct RemoteSegment {
   int64_t end_position() const { return position + segment_bytes; }
   int64_t object_bytes() const { return segment_bytes + trailer_bytes; }
+  // The object's bytes depend only on the log below this offset.
+  Offset history_end() const { return end + later_offsets; }
 
   Offset end{};
   Offset base{};
-  Term epoch{};  // The leader epoch of the record at end - 1.
+  Term epoch{};  // The leader epoch of the record before history_end().
   int64_t generation = 0;
   int64_t position = 0;  // The bytes of the generation's earlier segments.
   int64_t segment_bytes = 0;
@@ -35,6 +37,8 @@ struct RemoteSegment {
   bool has_timestamps = false;
   int64_t time_ms = 0;    // The largest timestamp, or else the time of the last append.
   uint32_t checksum = 0;  // It covers the trailer, which has the segment's checksums.
+  // The markers of the transactions that are open at `end` are within this many further offsets.
+  int64_t later_offsets = 0;
 
   friend auto operator<=>(const RemoteSegment&, const RemoteSegment&) = default;
 };
@@ -49,8 +53,9 @@ std::string NameAfter(Offset offset);
 // therefore gets a new generation.
 inline int64_t FirstGenerationOf(Term term) { return int64_t{term.value()} * 1000; }
 
-// An empty object that publishes a committed log start offset. The greatest one is in effect. The
-// term is compared first, because an unclean election can return to a lower generation.
+// An object that publishes a committed log start offset, and has the leader epochs of the log. The
+// greatest one is in effect. The term is compared first, because an unclean election can return to
+// a lower generation.
 struct StartMarker {
   // Whether generation `other` began after this marker was stored.
   bool Precedes(int64_t other) const {

@@ -10,10 +10,14 @@
 namespace garam::storage {
 
 // Two logs that have the same leader epoch at an offset are equal up to that offset.
-bool BelongsTo(const RemoteSegment& segment, const TierState& state) {
-  if (segment.generation != state.generation || segment.end > state.end) return false;
+bool IsOfHistory(const RemoteSegment& segment, const TermRows& epochs) {
   return Mutated(Mutation::kRemoteEpochIgnored) ||
-         segment.epoch == state.epochs.TermOfOffset(segment.end - 1);
+         segment.epoch == epochs.TermOfOffset(segment.history_end() - 1);
+}
+
+bool BelongsTo(const RemoteSegment& segment, const TierState& state) {
+  return segment.generation == state.generation && segment.end <= state.end &&
+         IsOfHistory(segment, state.epochs);
 }
 
 // Segments overlap if they were compacted, because each replica merges them differently.

@@ -21,6 +21,8 @@
 
 namespace garam::storage {
 
+// Whether `segment` was uploaded from a log with these leader epochs.
+bool IsOfHistory(const RemoteSegment& segment, const TermRows& epochs);
 // Whether `segment` has records of the log that `state` describes. Other objects remain from
 // uncommitted uploads, from an earlier generation, or from before an unclean election.
 bool BelongsTo(const RemoteSegment& segment, const TierState& state);

@@ -7,6 +7,7 @@
 #include "common/crc32c.h"
 #include "storage/format/tier_state.h"
 #include "storage/remote/block.h"
+#include "storage/remote/marker_contents.h"
 #include "tests/fuzz/allocation_limit.h"
 #include "tests/fuzz/require.h"
 
@@ -21,6 +22,12 @@ void CheckNames(std::string_view text) {
   }
   if (const auto marker = ParseMarkerName(text)) {
     fuzz::Require(NameOf(*marker) == text, "a marker has two names");
+  }
+}
+
+void CheckMarker(std::string_view text) {
+  if (const auto epochs = DecodeMarkerContents(text)) {
+    fuzz::Require(EncodeMarkerContents(*epochs) == text, "a marker has two encodings");
   }
 }
 
@@ -50,6 +57,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string_view text(reinterpret_cast<const char*>(data), size);
   const fuzz::AllocationLimit limit(size, 30, 64 << 10);
   storage::CheckNames(text);
+  storage::CheckMarker(text);
   storage::CheckTrailer(text);
   storage::CheckBlock(text);
   if (const storage::TierStatePtr state = storage::DecodeTierState(text)) {

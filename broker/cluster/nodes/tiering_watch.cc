@@ -2,21 +2,13 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-
 #include "common/logging.h"
+#include "storage/files/free_space.h"
 
 namespace garam {
 namespace {
 
 constexpr Duration kLowDiskInterval = Millis(100);
-
-bool IsLowDisk(const storage::FileSystem::Space& space) {
-  constexpr int64_t kMarginMax = int64_t{2} << 30;
-  constexpr int64_t kMarginDivisor = 16;
-  return space.usable_bytes < storage::KeptFreeBytes(space.total_bytes) +
-                                  std::min(kMarginMax, space.total_bytes / kMarginDivisor);
-}
 
 std::string DescribeLowDisk(NodeId node) {
   return fmt::format(
@@ -37,18 +29,16 @@ TieringCondition TieringWatch::Beat() {
 
 void TieringWatch::OnHeartbeat(NodeId from, const TieringCondition& condition) {
   const MutexLock lock(mutex_);
-  SetDisk(from, condition.has_low_disk);
+  SetDisk(from, condition.disk);
   conditions_[from] = condition;
 }
 
-std::set<NodeId> TieringWatch::NodesWithLowDisks() {
+std::map<NodeId, DiskLevel> TieringWatch::DiskLevels() {
   MeasureIfDue();
-  std::set<NodeId> nodes;
+  std::map<NodeId, DiskLevel> levels;
   const MutexLock lock(mutex_);
-  for (const auto& [node, condition] : conditions_) {
-    if (condition.has_low_disk) nodes.insert(node);
-  }
-  return nodes;
+  for (const auto& [node, condition] : conditions_) levels[node] = condition.disk;
+  return levels;
 }
 
 std::vector<std::string> TieringWatch::Problems(const std::set<NodeId>& live) const {
@@ -56,7 +46,7 @@ std::vector<std::string> TieringWatch::Problems(const std::set<NodeId>& live) co
   const MutexLock lock(mutex_);
   for (const auto& [node, condition] : conditions_) {
     if (!live.contains(node)) continue;
-    if (condition.has_low_disk) problems.push_back(DescribeLowDisk(node));
+    if (condition.disk != DiskLevel::kAmple) problems.push_back(DescribeLowDisk(node));
     if (condition.has_failures) {
       problems.push_back(
           fmt::format("broker {} has failures of tiered storage: read its log", node.value()));
@@ -79,12 +69,13 @@ void TieringWatch::Measure() {
       options_.files.SpaceOf(options_.directory);
   const MutexLock lock(mutex_);
   measure_at_ = options_.clock.Mono() + kLowDiskInterval;
-  if (space.ok()) SetDisk(options_.self, IsLowDisk(*space));
+  if (space.ok()) SetDisk(options_.self, storage::LevelOf(*space));
 }
 
-void TieringWatch::SetDisk(NodeId node, bool is_low) {
-  const bool was_low = std::exchange(conditions_[node].has_low_disk, is_low);
-  if (is_low && !was_low) LogWarn("{}", DescribeLowDisk(node));
+void TieringWatch::SetDisk(NodeId node, DiskLevel level) {
+  const DiskLevel before = std::exchange(conditions_[node].disk, level);
+  if (level != DiskLevel::kAmple && before == DiskLevel::kAmple)
+    LogWarn("{}", DescribeLowDisk(node));
 }
 
 }  // namespace garam

@@ -37,14 +37,14 @@ class TieringWatch {
   TieringCondition Beat();
   void OnHeartbeat(NodeId from, const TieringCondition& condition);
 
-  std::set<NodeId> NodesWithLowDisks();
+  std::map<NodeId, DiskLevel> DiskLevels();
   // One line for each problem of these brokers.
   std::vector<std::string> Problems(const std::set<NodeId>& live) const;
 
  private:
   void MeasureIfDue();
   void Measure();
-  void SetDisk(NodeId node, bool is_low) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void SetDisk(NodeId node, DiskLevel level) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   const Options options_;
   mutable Mutex mutex_;

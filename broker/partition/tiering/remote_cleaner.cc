@@ -7,6 +7,7 @@
 #include "broker/partition/tiering/tier_decisions.h"
 #include "common/logging.h"
 #include "common/mutation.h"
+#include "storage/remote/marker_contents.h"
 
 namespace garam {
 namespace {
@@ -19,6 +20,17 @@ constexpr size_t kGarbagePageKeys = 100;
 constexpr size_t kDeletionsPerJob = 10;
 constexpr Duration kSurveyInterval = std::chrono::seconds(1);
 constexpr Offset kAllOffsets{std::numeric_limits<int64_t>::max()};
+
+// The last epoch, and those that have records from `start` on. They do not change within a term.
+TermRows EpochsFrom(Offset start, const TermRows& epochs) {
+  std::vector<TermRow> rows;
+  for (TermRow row : epochs.rows()) {
+    row.first_offset = std::max(row.first_offset, start);
+    if (!rows.empty() && rows.back().first_offset == row.first_offset) rows.pop_back();
+    rows.push_back(row);
+  }
+  return TermRows(std::move(rows));
+}
 
 }  // namespace
 
@@ -102,12 +114,16 @@ absl::Status RemoteCleaner::OnSurveyed(const std::vector<StartMarker>& markers) 
 void RemoteCleaner::Publish() {
   const StartMarker marker{context_.partition.replica.core().term(), context_.state()->generation,
                            context_.state()->start};
+  TermRows epochs = context_.partition.Epochs();
+  // An only replica leads before its log has an entry of the term.
+  epochs.Append(marker.term, context_.log().last_index() + 1, context_.log().next_offset());
   task_.Begin();
   context_.Run(
       RemoteStorage::Lane::kRead, lifetime_,
-      [marker](const PartitionObjects& objects) {
-        storage::BytesBody empty({});
-        return objects.Put(NameOf(marker), empty);
+      [marker, epochs = std::move(epochs)](const PartitionObjects& objects) {
+        storage::BytesBody body(
+            Bytes::Take(storage::EncodeMarkerContents(EpochsFrom(marker.start, epochs))));
+        return objects.Put(NameOf(marker), body);
       },
       [this, marker](const absl::Status& status) {
         if (!task_.End(status, "write to the object store")) return;

@@ -8,8 +8,8 @@
 
 #include <cstddef>
 #include <functional>
+#include <map>
 #include <memory>
-#include <set>
 #include <string_view>
 #include <type_traits>
 #include <utility>
@@ -21,6 +21,7 @@
 #include "common/executor.h"
 #include "common/memory_budget.h"
 #include "common/mutex.h"
+#include "common/types/disk_level.h"
 #include "coordinator/metadata/image/metadata_image.h"
 #include "storage/remote/object_store.h"
 
@@ -39,7 +40,7 @@ class RemoteStorage : public std::enable_shared_from_this<RemoteStorage> {
     const Clock& clock;
     size_t memory_bytes = 0;
     std::function<std::shared_ptr<const MetadataImage>()> image;
-    std::function<std::set<NodeId>()> low_disks;  // The brokers whose disks are nearly full.
+    std::function<std::map<NodeId, DiskLevel>()> disk_levels;
     // As CatchUpMetadata.
     std::function<void(size_t shard, StatusDone)> catch_up;
     // Sends ClaimRemoteStore to the controller.

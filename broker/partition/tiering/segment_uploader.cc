@@ -67,34 +67,35 @@ void SegmentUploader::Observe() {
   }
   lag_bytes_.Set(bytes);
   lag_segments_.Set(count);
-  writer_.SetPause(DecidePause(local, count));
+  disk_ = LowestDiskInIsr();
+  writer_.SetPause(count > 0 ? DecidePause(local) : std::nullopt);
 }
 
-// A replica with a full disk could not write the entries that commit uploads and free space. A
-// segment that waits for an open transaction counts too, because the later ones wait behind it.
-std::optional<UploadPause> SegmentUploader::DecidePause(LocalSegments local, int64_t lag_segments) {
-  is_disk_low_ = std::ranges::any_of(context_.remote->env().low_disks(), [this](NodeId node) {
-    return node == context_.remote->env().self || context_.leadership.isr().Contains(node);
-  });
-  const bool is_waiting = is_disk_low_ && lag_segments > 0;
-  const bool is_recovering = is_disk_low_ && context_.now() < space_freed_at_;
-  const bool is_blocked = is_waiting && FindNextUpload(local) == nullptr;
-  if (is_waiting && (task_.has_failed() || !cleaner_.is_store_checked() || is_recovering ||
-                     (is_blocked && lag_segments > 1))) {
-    space_freed_at_ =
-        context_.now() + BoundedMillis(context_.partition.config->file_delete_delay_ms);
+DiskLevel SegmentUploader::LowestDiskInIsr() const {
+  DiskLevel lowest = DiskLevel::kAmple;
+  for (const auto& [node, level] : context_.remote->env().disk_levels()) {
+    if (node == context_.remote->env().self || context_.leadership.isr().Contains(node)) {
+      lowest = std::max(lowest, level);
+    }
   }
-  if (is_blocked && StableEnd() < context_.partition.offsets.high_watermark()) {
-    return UploadPause{.blocked_at = StableEnd()};
-  }
-  return is_waiting || is_recovering ? std::optional(UploadPause{}) : std::nullopt;
+  return lowest;
+}
+
+// A replica with a full disk could not write the entries that commit uploads and free space. On a
+// very low disk, transactions that wait for each other time out instead.
+std::optional<UploadPause> SegmentUploader::DecidePause(LocalSegments local) const {
+  if (disk_ == DiskLevel::kAmple) return std::nullopt;
+  const bool is_blocked =
+      FindNextUpload(local) == nullptr && StableEnd() < context_.partition.offsets.high_watermark();
+  if (!is_blocked || disk_ == DiskLevel::kVeryLow) return UploadPause{};
+  return UploadPause{.blocked_at = StableEnd()};
 }
 
 // A disk that is nearly full overrides the copy lag.
 const SegmentInfo* SegmentUploader::FindNextUpload(LocalSegments local) const {
   const TopicConfig without_lag{};
   return NextUpload(local, *context_.state(), StableEnd(),
-                    is_disk_low_ ? without_lag : *context_.partition.config,
+                    disk_ != DiskLevel::kAmple ? without_lag : *context_.partition.config,
                     context_.partition.shard.clock().WallMs());
 }
 
@@ -119,10 +120,15 @@ bool SegmentUploader::Upload(const SegmentInfo& segment) {
   const auto found = std::ranges::find(sealed, segment.base_index,
                                        [](const auto& one) { return one.header.base_index; });
   if (found == sealed.end()) return false;
+  // A retry must store the same object.
+  if (std::exchange(tried_end_, segment.next_offset) != segment.next_offset) {
+    log_end_at_first_try_ = context_.log().next_offset();
+  }
   storage::SegmentUpload upload{*found,
                                 segment.modified_ms,
                                 context_.log().terms(),
                                 {},
+                                log_end_at_first_try_,
                                 context_.state()->generation,
                                 context_.state()->end_position,
                                 context_.settings().block_bytes};

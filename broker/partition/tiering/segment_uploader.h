@@ -36,7 +36,8 @@ class SegmentUploader {
   bool IsCopying() const;
   Offset StableEnd() const;
   std::optional<RetentionStep> DecideLocalRetention(LocalSegments local) const;
-  std::optional<UploadPause> DecidePause(LocalSegments local, int64_t lag_segments);
+  DiskLevel LowestDiskInIsr() const;
+  std::optional<UploadPause> DecidePause(LocalSegments local) const;
   const storage::SegmentInfo* FindNextUpload(LocalSegments local) const;
   void Step();
   bool Upload(const storage::SegmentInfo& segment);
@@ -49,9 +50,10 @@ class SegmentUploader {
   const ProducerKeeper& producers_;
   PartitionWriter& writer_;
   RemoteCleaner& cleaner_;
-  bool is_disk_low_ = false;
-  MonoTime space_freed_at_{};  // After an outage, the deleted files stay until then.
+  DiskLevel disk_ = DiskLevel::kAmple;
   MonoTime verify_at_{};
+  Offset tried_end_;  // The end of the segment whose upload began last.
+  Offset log_end_at_first_try_;
   TierTask task_;
   GaugePart lag_bytes_;
   GaugePart lag_segments_;

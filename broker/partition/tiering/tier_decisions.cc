@@ -73,7 +73,7 @@ std::optional<TierState> AfterUpload(TierState state, const storage::RemoteSegme
     return std::nullopt;
   }
   const std::vector<TermRow>& rows = terms.rows();
-  for (size_t i = 0; i < rows.size() && rows[i].first_offset < segment.end; ++i) {
+  for (size_t i = 0; i < rows.size() && rows[i].first_offset < segment.history_end(); ++i) {
     const Offset begin = std::max(rows[i].first_offset, state.end);
     const bool has_records = i + 1 == rows.size() || rows[i + 1].first_offset > begin;
     const bool is_new =
@@ -124,8 +124,13 @@ std::vector<SegmentInfo> RemoteOnlySegments(const TierState& state,
   const int64_t local_position = state.end_position - UploadedLocalBytes(state, local);
   // The size of the first element does not affect whether it is deleted.
   int64_t position = listed.empty() ? local_position : listed.front().position;
+  // The local log can start within a segment. The objects of that part must not count again.
+  const auto first =
+      std::ranges::upper_bound(local, state.local_start, {}, &SegmentInfo::next_offset);
+  const Offset only_remote_end =
+      first == local.end() ? state.local_start : std::min(state.local_start, first->base_offset);
   for (const storage::RemoteSegment& segment : listed) {
-    if (segment.end > state.local_start) break;
+    if (segment.end > only_remote_end) break;
     if (segment.end <= next) continue;
     add(segment.end, segment.end_position() - position, segment.time_ms);
     position = segment.end_position();

@@ -118,7 +118,7 @@ void ToProto(const Heartbeat& from, control::Heartbeat& to) {
   to.set_unheard(from.unheard);
   to.set_has_slow_writes(from.has_slow_writes);
   to.set_stop_phase(static_cast<uint32_t>(from.stop_phase));
-  to.set_has_low_disk(from.tiering.has_low_disk);
+  to.set_disk_level(static_cast<uint32_t>(from.tiering.disk));
   to.set_has_tiering_failures(from.tiering.has_failures);
   to.set_uptime_ms(static_cast<uint64_t>(std::chrono::duration_cast<Millis>(from.uptime).count()));
 }
@@ -131,7 +131,9 @@ Heartbeat FromProto(const control::Heartbeat& from) {
           ConditionIn(from),
           from.has_slow_writes(),
           StopPhaseOf(from.stop_phase()),
-          {from.has_low_disk(), from.has_tiering_failures()}};
+          {static_cast<DiskLevel>(
+               std::min(from.disk_level(), static_cast<uint32_t>(DiskLevel::kVeryLow))),
+           from.has_tiering_failures()}};
 }
 
 void ToProto(const LeaderState& from, control::LeaderState& to) {

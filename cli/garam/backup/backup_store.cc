@@ -159,9 +159,10 @@ boost::json::object ReportMissing(const backup::StoredCluster& cluster, int64_t 
       meter.Warn(fmt::format("{}-{} lacks offsets {} to {}, which were not uploaded", topic,
                              partition, offsets.from, offsets.to - 1));
     } else if (cause == MissingCause::kAbandoned) {
-      meter.Warn(fmt::format(
-          "{}-{} has started again, so its earlier objects with offsets {} to {} are not restored",
-          topic, partition, offsets.from, offsets.to - 1));
+      meter.Warn(
+          fmt::format("{}-{} had lost records or started again, so its earlier objects with "
+                      "offsets {} to {} are not restored",
+                      topic, partition, offsets.from, offsets.to - 1));
     }
   }
   for (const auto& [topic, count] : untiered) {

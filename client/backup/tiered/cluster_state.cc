@@ -1,5 +1,6 @@
 #include "client/backup/tiered/cluster_state.h"
 
+#include <map>
 #include <string>
 #include <utility>
 #include <vector>
@@ -37,6 +38,29 @@ void ReadUploadedEnds(Source& source, std::vector<Topic>& topics) {
   }
 }
 
+// They are read after the offsets, so no record below an end has a later epoch.
+absl::Status ReadLeaderEpochs(client::Client& client, std::vector<Topic>& topics) {
+  std::map<std::string, Topic*> tiered;
+  std::vector<std::string> names;
+  for (Topic& topic : topics) {
+    if (!HasTrueConfig(topic, kTieringConfig)) continue;
+    tiered[topic.name] = &topic;
+    names.push_back(topic.name);
+  }
+  if (names.empty()) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const kafka::MetadataResponse metadata, client.Metadata(&names));
+  for (const auto& topic : metadata.topics) {
+    const auto found = tiered.find(topic.name.value_or(""));
+    if (found == tiered.end()) continue;
+    std::vector<Partition>& partitions = found->second->partitions;
+    for (const auto& each : topic.partitions) {
+      const auto index = static_cast<size_t>(each.partition_index);
+      if (index < partitions.size()) partitions[index].end.leader_epoch = each.leader_epoch;
+    }
+  }
+  return absl::OkStatus();
+}
+
 // One offline partition must not end the snapshots of the whole cluster.
 absl::Status ReadSnapshotEnds(Source& source, Meter& meter, std::vector<Topic>& topics) {
   if (source.ReadLogOffsets(client::Isolation::kReadUncommitted, topics).ok()) {
@@ -70,6 +94,7 @@ absl::StatusOr<Manifest> ReadClusterState(client::Client& client, client::Networ
   ASSIGN_OR_RETURN(manifest.users, client::DescribeUsers(client));
   RETURN_IF_ERROR(ReadShareGroupConfigs(client, manifest.topics, meter));
   RETURN_IF_ERROR(ReadSnapshotEnds(source, meter, manifest.topics));
+  RETURN_IF_ERROR(ReadLeaderEpochs(client, manifest.topics));
   return manifest;
 }
 

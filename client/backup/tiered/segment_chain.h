@@ -1,27 +1,15 @@
-// Chooses the objects that form one history of a partition
+// Chooses the objects that have a partition's records
 // (docs/design/backup.md#restoring-from-tiered-storage).
 //
-// Threads: any. Pure, except for the caller's function.
-// Errors:  those of that function.
+// Threads: any; a pure function.
 #pragma once
 
-#include <optional>
+#include <cstdint>
 #include <vector>
 
-#include "absl/functional/function_ref.h"
-#include "absl/status/statusor.h"
-#include "storage/format/frame.h"
 #include "storage/remote/object_keys.h"
 
 namespace garam::backup {
-
-struct SegmentEdges {
-  storage::SegmentHeader header;
-  storage::SegmentFooter footer;
-};
-// Returns nothing for a damaged object.
-using ReadEdges =
-    absl::FunctionRef<absl::StatusOr<std::optional<SegmentEdges>>(const storage::RemoteSegment&)>;
 
 // The offsets [from, to).
 struct OffsetRange {
@@ -32,15 +20,12 @@ struct OffsetRange {
 };
 
 struct SegmentChain {
-  // In the order of their base offsets. Compacted ones can overlap.
+  // In the order of their end offsets. Compacted ones can overlap.
   std::vector<storage::RemoteSegment> segments;
   std::vector<OffsetRange> missing;  // In ascending order, and all below the last segment.
 };
 
-// Begins with the segment of the marker's generation that has the highest epoch and end, and goes
-// back to the marker's start offset. It reads edges only where the epoch changes.
-absl::StatusOr<SegmentChain> ChainSegments(std::vector<storage::RemoteSegment> listed,
-                                           const storage::StartMarker& marker,
-                                           ReadEdges read_edges);
+// Of the segments that have an offset from `start` on, it takes the one with the highest epoch.
+SegmentChain ChainSegments(std::vector<storage::RemoteSegment> listed, Offset start);
 
 }  // namespace garam::backup

@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "client/backup/batches.h"
-#include "client/backup/location.h"
 #include "client/backup/requests.h"
 #include "client/core/hint.h"
 #include "common/status.h"
@@ -18,15 +17,6 @@ namespace {
 
 constexpr size_t kDownloadsAhead = 8;
 constexpr size_t kBytesAhead = 64 << 20;
-
-// Nothing unless `bytes` are one intact frame.
-std::optional<storage::Frame> WholeFrame(const Bytes& bytes) {
-  storage::Frame frame;
-  const bool is_whole =
-      storage::PeekFrame(bytes.view(), /*last=*/true, &frame) == storage::FrameFound::kFrame &&
-      frame.size == bytes.size() && storage::FrameChecksOut(frame);
-  return is_whole ? std::optional(frame) : std::nullopt;
-}
 
 absl::Status WithObjectHint(const absl::Status& status) {
   return client::WithHint(status,
@@ -151,25 +141,6 @@ class StoredChunkReader {
 };
 
 }  // namespace
-
-absl::StatusOr<std::optional<SegmentEdges>> ReadSegmentEdges(
-    storage::ObjectStore& store, const std::string& prefix, const storage::RemoteSegment& segment) {
-  std::optional<SegmentEdges> edges;
-  const int64_t footer_at = segment.segment_bytes - int64_t{storage::kFooterBytes};
-  if (footer_at < int64_t{storage::kHeaderBytes}) return edges;
-  const std::string key = prefix + NameOf(segment);
-  const absl::StatusOr<Bytes> head = store.Get(key, 0, storage::kHeaderBytes);
-  if (!head.ok()) return WithStoreHint(head.status());
-  const absl::StatusOr<Bytes> tail = store.Get(key, footer_at, storage::kFooterBytes);
-  if (!tail.ok()) return WithStoreHint(tail.status());
-  const std::optional<storage::Frame> first = WholeFrame(*head);
-  const std::optional<storage::Frame> last = WholeFrame(*tail);
-  if (!first || !last) return edges;
-  const std::optional<storage::SegmentHeader> header = storage::DecodeHeader(*first);
-  const std::optional<storage::SegmentFooter> footer = storage::DecodeFooter(*last);
-  if (header && footer) edges = SegmentEdges{*header, *footer};
-  return edges;
-}
 
 absl::Status ReadStoredChunks(storage::ObjectStore& store,
                               const std::vector<StoredPartition>& partitions, ChunkFilter is_wanted,

@@ -7,11 +7,10 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <vector>
 
-#include "absl/status/statusor.h"
+#include "absl/status/status.h"
 #include "client/backup/tiered/segment_chain.h"
 #include "client/backup/topic.h"
 #include "storage/remote/object_store.h"
@@ -26,11 +25,6 @@ struct StoredPartition {
   int64_t start_offset = 0;
   std::vector<storage::RemoteSegment> segments{};  // As in SegmentChain.
 };
-
-// As ReadEdges. `prefix` is the partition's.
-absl::StatusOr<std::optional<SegmentEdges>> ReadSegmentEdges(storage::ObjectStore& store,
-                                                             const std::string& prefix,
-                                                             const storage::RemoteSegment& segment);
 
 // Passes the wanted chunks from offset 0 to the end of each partition's last segment to `sink`,
 // after verifying them. Offsets that no segment has become chunks without batches.

@@ -32,7 +32,9 @@ void AddListedObject(const std::string& key, int64_t size, std::map<Uuid, Listed
   const auto segment = storage::ParseSegmentName(parts[2]);
   if (marker && marker->start.value() < kRestoredOffsetMax) {
     ListedPartition& partition = topics[*id][number];
-    partition.marker = std::max(partition.marker, marker);
+    if (marker < partition.marker) return;
+    partition.marker = marker;
+    partition.marker_bytes = size;
   } else if (segment && segment->end.value() < kRestoredOffsetMax) {
     ListedPartition& partition = topics[*id][number];
     partition.segments.push_back(*segment);

@@ -25,6 +25,7 @@ struct ListedPartition {
   std::vector<storage::RemoteSegment> segments{};
   std::map<storage::RemoteSegment, int64_t> wrong_sizes{};  // The keys are in `segments`.
   std::optional<storage::StartMarker> marker{};             // The greatest.
+  int64_t marker_bytes = 0;
 };
 using ListedTopic = std::map<int32_t, ListedPartition>;
 

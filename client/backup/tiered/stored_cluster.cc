@@ -16,6 +16,8 @@
 #include "client/backup/tiered/store_listing.h"
 #include "common/crc32c.h"
 #include "common/status.h"
+#include "storage/remote/marker_contents.h"
+#include "storage/remote/partition_objects.h"
 
 namespace garam::backup {
 namespace {
@@ -60,6 +62,23 @@ void AddUnknownTopics(const std::map<Uuid, ListedTopic>& listed, const RestoreOp
   }
 }
 
+// An unclean election or a recovery after the snapshot may have replaced the end of the log. The
+// snapshot's offsets then apply only up to the first offset of the next epoch.
+void ForgetLostOffsets(const TermRows& epochs, Partition& partition) {
+  const std::vector<TermRow>& rows = epochs.rows();
+  const auto next =
+      std::ranges::upper_bound(rows, Term(partition.end.leader_epoch), {}, &TermRow::term);
+  if (partition.end.leader_epoch < 0 || next == rows.end()) return;
+  const int64_t kept_end = next->first_offset.value();
+  if (partition.end.offset <= kept_end) return;
+  const auto limit = [kept_end](int64_t& offset) { offset = std::min(offset, kept_end); };
+  limit(partition.start_offset);
+  limit(partition.end.offset);
+  limit(partition.uploaded_end);
+  for (auto& [group, committed] : partition.groups) limit(committed.offset);
+  for (auto& [group, start] : partition.share_starts) limit(start);
+}
+
 class StoredTopicPlanner {
  public:
   StoredTopicPlanner(storage::ObjectStore& store, std::string prefix, StoredCluster& cluster)
@@ -94,14 +113,18 @@ class StoredTopicPlanner {
   // It replaces the snapshot's offsets with those that will be restored.
   absl::Status PlanPartition(Topic& topic, const ListedPartition& listed, StoredPartition& stored) {
     Partition& partition = topic.partitions[static_cast<size_t>(stored.partition)];
-    std::optional<storage::StartMarker> marker = MarkerOf(topic, listed, stored);
+    const std::optional<storage::StartMarker> marker = MarkerOf(topic, listed, stored);
     int64_t listed_end = 0;
     if (marker) {
-      AddAbandoned(topic, listed, *marker, stored);
+      ASSIGN_OR_RETURN(const std::optional<TermRows> epochs, marker == listed.marker
+                                                                 ? ReadEpochs(topic, listed, stored)
+                                                                 : std::optional<TermRows>());
+      if (epochs) ForgetLostOffsets(*epochs, partition);
+      std::vector<storage::RemoteSegment> own =
+          SegmentsOfLog(topic, listed, *marker, epochs, stored);
       // The marker may lag, and disabling raises the log start offset without one.
-      marker->start = std::max(marker->start, Offset(partition.start_offset));
-      stored.start_offset = marker->start.value();
-      ASSIGN_OR_RETURN(listed_end, ChooseSegments(topic, listed, *marker, stored));
+      stored.start_offset = std::max(marker->start.value(), partition.start_offset);
+      listed_end = ChooseSegments(topic, listed, std::move(own), stored);
     }
     const int64_t from = std::max(listed_end, partition.start_offset);
     AddMissing(topic, stored, {from, partition.uploaded_end});
@@ -116,13 +139,16 @@ class StoredTopicPlanner {
     return absl::OkStatus();
   }
 
-  // A leader stores a marker before the first segment of a generation.
+  // A leader stores a marker before its first segment, and before the first of a generation.
   std::optional<storage::StartMarker> MarkerOf(const Topic& topic, const ListedPartition& listed,
                                                const StoredPartition& stored) {
     if (listed.segments.empty() || !HasTrueConfig(topic, kTieringConfig)) return listed.marker;
     const int64_t generation =
         std::ranges::max(listed.segments, {}, &storage::RemoteSegment::generation).generation;
-    if (listed.marker && !listed.marker->Precedes(generation)) return listed.marker;
+    const Term epoch = std::ranges::max(listed.segments, {}, &storage::RemoteSegment::epoch).epoch;
+    if (listed.marker && !listed.marker->Precedes(generation) && epoch <= listed.marker->term) {
+      return listed.marker;
+    }
     cluster_.faults.push_back(fmt::format(
         "{}-{}: the object {}/{}{}{:020}-* with the log start offset is missing", topic.name,
         stored.partition, store_.name(), stored.prefix, storage::kStartMarkerPrefix, generation));
@@ -130,16 +156,30 @@ class StoredTopicPlanner {
     return storage::StartMarker{.generation = generation, .start = Offset(partition.start_offset)};
   }
 
+  // Nothing if the marker is damaged.
+  absl::StatusOr<std::optional<TermRows>> ReadEpochs(const Topic& topic,
+                                                     const ListedPartition& listed,
+                                                     const StoredPartition& stored) {
+    constexpr int64_t kMarkerBytesMax = 64 << 20;
+    const std::string key = stored.prefix + NameOf(*listed.marker);
+    if (listed.marker_bytes > 0 && listed.marker_bytes <= kMarkerBytesMax) {
+      const absl::StatusOr<Bytes> bytes =
+          store_.Get(key, 0, static_cast<size_t>(listed.marker_bytes));
+      if (!bytes.ok()) return WithStoreHint(bytes.status());
+      std::optional<TermRows> epochs = storage::DecodeMarkerContents(bytes->view());
+      if (epochs && epochs->RowOf(listed.marker->term)) return epochs;
+    }
+    cluster_.faults.push_back(
+        fmt::format("{}-{}: the object {}/{} with the leader epochs is damaged", topic.name,
+                    stored.partition, store_.name(), key));
+    return std::optional<TermRows>();
+  }
+
   // Returns the end of the chain, which may be that of a truncated object.
-  absl::StatusOr<int64_t> ChooseSegments(const Topic& topic, const ListedPartition& listed,
-                                         const storage::StartMarker& marker,
-                                         StoredPartition& stored) {
-    const auto read_edges =
-        [&](const storage::RemoteSegment& segment) -> absl::StatusOr<std::optional<SegmentEdges>> {
-      if (listed.wrong_sizes.contains(segment)) return std::optional<SegmentEdges>();
-      return ReadSegmentEdges(store_, stored.prefix, segment);
-    };
-    ASSIGN_OR_RETURN(const SegmentChain chain, ChainSegments(listed.segments, marker, read_edges));
+  int64_t ChooseSegments(const Topic& topic, const ListedPartition& listed,
+                         std::vector<storage::RemoteSegment> own, StoredPartition& stored) {
+    const Offset start(stored.start_offset);
+    const SegmentChain chain = ChainSegments(std::move(own), start);
     for (const OffsetRange& offsets : chain.missing) AddMissing(topic, stored, offsets);
     for (const storage::RemoteSegment& segment : chain.segments) {
       const auto wrong = listed.wrong_sizes.find(segment);
@@ -147,25 +187,36 @@ class StoredTopicPlanner {
         stored.segments.push_back(segment);
         continue;
       }
-      const OffsetRange offsets{std::max(segment.base, marker.start).value(), segment.end.value()};
+      const OffsetRange offsets{std::max(segment.base, start).value(), segment.end.value()};
       AddOffsets(Cause::kMissing, topic, stored, offsets);
       cluster_.faults.push_back(
           fmt::format("{}-{}: the object {}/{}{} with offsets {} to {} has {} bytes instead of {}",
                       topic.name, stored.partition, store_.name(), stored.prefix, NameOf(segment),
                       offsets.from, offsets.to - 1, wrong->second, segment.object_bytes()));
     }
-    return (chain.segments.empty() ? marker.start : chain.segments.back().end).value();
+    return (chain.segments.empty() ? start : chain.segments.back().end).value();
   }
 
-  void AddAbandoned(const Topic& topic, const ListedPartition& listed,
-                    const storage::StartMarker& marker, const StoredPartition& stored) {
-    OffsetRange offsets{std::numeric_limits<int64_t>::max(), 0};
+  // It reports the offsets of the other segments. An ordinary election can also exclude a segment
+  // that depends on later offsets, and the next leader uploads that one again.
+  std::vector<storage::RemoteSegment> SegmentsOfLog(const Topic& topic,
+                                                    const ListedPartition& listed,
+                                                    const storage::StartMarker& marker,
+                                                    const std::optional<TermRows>& epochs,
+                                                    const StoredPartition& stored) {
+    std::vector<storage::RemoteSegment> own;
+    OffsetRange others{std::numeric_limits<int64_t>::max(), 0};
     for (const storage::RemoteSegment& segment : listed.segments) {
-      if (segment.generation >= marker.generation || segment.end <= marker.start) continue;
-      offsets.from = std::min(offsets.from, segment.base.value());
-      offsets.to = std::max(offsets.to, segment.end.value());
+      if (segment.end <= marker.start) continue;
+      if (segment.generation == marker.generation && (!epochs || IsOfHistory(segment, *epochs))) {
+        own.push_back(segment);
+      } else if (segment.generation != marker.generation || segment.later_offsets == 0) {
+        others.from = std::min(others.from, segment.base.value());
+        others.to = std::max(others.to, segment.end.value());
+      }
     }
-    AddOffsets(Cause::kAbandoned, topic, stored, offsets);
+    AddOffsets(Cause::kAbandoned, topic, stored, others);
+    return own;
   }
 
   // A key begins with its segment's end offset.

@@ -18,7 +18,7 @@ namespace garam::backup {
 
 // Offsets that the cluster had and that a restore lacks.
 struct MissingOffsets {
-  // kAbandoned: the objects exist, but the partition or its tiering has started again since.
+  // kAbandoned: the objects exist, but the partition had lost their records or started again.
   enum class Cause { kNotTiered, kNotUploaded, kMissing, kAbandoned };
 
   Cause cause = Cause::kMissing;

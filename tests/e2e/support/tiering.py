@@ -1,4 +1,6 @@
 """Tiered topics whose records are large, so that a few of them fill a segment."""
+from time import time_ns
+
 import confluent_kafka
 
 from support.cluster import PATIENCE, eventually
@@ -81,3 +83,13 @@ def read(cluster, topic, count, **settings):
 
 def segments_in(keys):
     return [key for key in keys if key.endswith(".log")]
+
+
+def await_snapshot(list_keys):
+    """Waits until a snapshot has been taken or confirmed whose reads began after this call."""
+    def newest():
+        names = [key.rsplit(".", 1)[0] for key in list_keys() if "/cluster/" in key]
+        return max((int(name.rsplit("-", 1)[1]) for name in names), default=0)
+
+    now_ms = time_ns() // 1_000_000
+    eventually(lambda: newest() > now_ms, 60, "a snapshot", 0.05)

@@ -10,6 +10,7 @@ from support import copies, layouts, object_stores, prometheus, secure, share_wi
 from support.cluster import await_line, eventually
 from support.copies import garam
 from support.object_stores import BUCKET
+from support.tiering import await_snapshot
 from tools.cluster.ports import HOST, free_ports
 
 URL = f"s3://{BUCKET}/main"
@@ -62,16 +63,6 @@ def write_segments(cluster, topic, count):
     for _ in range(count):
         copies.write(cluster, topic, 10, value_bytes=100, batch_num_messages=2)
         await_only_remote(cluster, topic)
-
-
-def await_snapshot(list_keys):
-    """Waits until a snapshot has been taken or confirmed whose reads began after this call."""
-    def newest():
-        names = [key.rsplit(".", 1)[0] for key in list_keys() if "/cluster/" in key]
-        return max((int(name.rsplit("-", 1)[1]) for name in names), default=0)
-
-    now_ms = time.time() * 1000
-    eventually(lambda: newest() > now_ms, 60, "a snapshot", 0.05)
 
 
 def newest_snapshot(s3):
@@ -180,7 +171,7 @@ def test_missing_and_damaged_objects_are_named_and_a_restore_continues(make_clus
         intact = s3.drop(key)
         assert key[:key.rindex("/") + 21] in restore("copy").split("error:")[1]
         s3.objects[key] = intact[:-1]
-        assert key == marker or f"{key} with offsets" in restore("copy").split("error:")[1]
+        assert f"{key} with {'the leader epochs' if key == marker else 'offsets'}" in restore("copy").split("error:")[1]
         s3.objects[key] = intact
     snapshot = [key for key in s3.keys() if key.endswith(".jsonl")][-1]
     s3.corrupt(snapshot, 100)
@@ -244,47 +235,6 @@ def test_a_directory_store_is_restored_with_topics_that_are_newer_than_the_snaps
 
     until = ["--topic", "old", "--rename", "old=early", "--until", "2001-01-01T00:00"]
     assert copies.copied_records(garam(destination, "restore", f"file://{root}", *until)) == 0
-
-
-def test_records_that_an_unclean_election_has_lost_are_not_restored(make_cluster, s3):
-    cluster = make_cluster(3, settings_of(s3)).start()
-    two_replicas.create(cluster, "jobs", [1, 2], unclean_leader_election_enable="true", remote_storage_enable="true")
-
-    def upload(*values):
-        for value in values:
-            two_replicas.produce(cluster, "jobs", value)
-            eventually(lambda value=value: any(value.encode() in s3.objects[key] for key in segments_of(s3)), 60,
-                       f"the upload of {value}", 0.05)
-
-    upload("kept-1")
-    cluster[2].kill()
-    upload("lost-1", "lost-2", "lost-3")
-    cluster[1].kill()
-    cluster[2].start()
-    two_replicas.wait_leader(cluster, "jobs", 2)
-    upload("new-1", "new-2")
-    # The lost history has also enabled tiering again, which began a higher generation.
-    lost = next(key for key in segments_of(s3) if b"lost-1" in s3.objects[key])
-    prefix, name = lost.rsplit("/", 1)
-    end, base, epoch, generation, rest = name.split("-", 4)
-    s3.objects[f"{prefix}/{end}-{base}-{epoch}-{int(generation) + 1}-{rest}"] = s3.objects[lost]
-    s3.objects[f"{prefix}/start-{int(generation) + 1:020}-{int(epoch):010}-{0:020}"] = b""
-    await_snapshot(s3.keys)
-    garam(cluster, "restore", URL, "--rename", "jobs=copy", "--replicas", 1, "--config", "remote.storage.enable=false")
-    assert two_replicas.stored(cluster, "copy") == ["kept-1", "new-1", "new-2"]
-
-
-def test_the_objects_of_a_partition_that_has_started_again_are_named(make_cluster, s3):
-    cluster = make_cluster(1, settings_of(s3)).start()
-    cluster.create_topic("orders", 1, configs=TIERED)
-    write_segments(cluster, "orders", 1)
-    await_snapshot(s3.keys)
-    # The leader stores this marker after a recovery with --allow-empty.
-    prefix, name = segments_of(s3)[-1].rsplit("/", 1)
-    end, _, epoch, generation, _ = name.split("-", 4)
-    s3.objects[f"{prefix}/start-{int(generation) + (1 << 32):020}-{int(epoch) + 1:010}-{0:020}"] = b""
-    output = garam(cluster, "restore", URL, "--rename", "orders=copy", "--allow-incomplete", code=1)
-    assert f"orders-0 has started again, so its earlier objects with offsets 0 to {int(end) - 1}" in output
 
 
 @pytest.mark.extended

@@ -6,6 +6,8 @@
 #include "absl/strings/str_cat.h"
 #include "coordinator/metadata/image/tiered_topics.h"
 #include "storage/remote/block.h"
+#include "storage/remote/marker_contents.h"
+#include "storage/remote/partition_objects.h"
 #include "storage/remote/trailer.h"
 
 namespace garam::sim {
@@ -115,7 +117,7 @@ bool TierCheck::IsOfLog(RaftGroupId group, const RemoteSegment& segment) {
   const storage::TierStatePtr& state = env_.oracle.tier(group);
   return state != nullptr && state->mode == TierState::Mode::kOn &&
          segment.generation == state->generation && segment.end <= state->end &&
-         segment.epoch == env_.oracle.EpochAt(group, segment.end - 1);
+         segment.epoch == env_.oracle.EpochAt(group, segment.history_end() - 1);
 }
 
 TierCheck::Segments TierCheck::SegmentsIn(const std::string& prefix) const {
@@ -193,6 +195,7 @@ std::string TierCheck::WaitingIn(const TopicImage& topic, int32_t index) {
   std::string waiting = WaitingOnReplicas(*leader);
   if (waiting.empty() && wanted == TierState::Mode::kOn)
     waiting = WaitingForLocalRetention(*leader);
+  if (waiting.empty() && wanted == TierState::Mode::kOn) waiting = WaitingForMarker(*leader);
   return waiting.empty() ? WaitingInStore(*leader) : waiting;
 }
 
@@ -213,6 +216,30 @@ std::string TierCheck::WaitingOnReplicas(const DataPartition& leader) {
     if (first.sealed && first.next_offset <= state.local_start && first.next_offset > Offset(0) &&
         first.next_index <= state.index) {
       return absl::StrCat("node ", node->id().value(), " has a segment below the local log start");
+    }
+  }
+  return "";
+}
+
+// A restore selects the objects by the greatest marker.
+std::string TierCheck::WaitingForMarker(const DataPartition& leader) {
+  const RaftGroupId group = leader.group();
+  const std::string& prefix = groups_.at(group).prefix;
+  std::optional<storage::StartMarker> greatest;
+  for (const auto& [key, bytes] : bucket_.objects()) {
+    if (!key.starts_with(prefix)) continue;
+    greatest = std::max(greatest, storage::ParseMarkerName(key.substr(prefix.size())));
+  }
+  // The store can have lost the leader's marker.
+  if (!greatest || greatest->term != leader.replica().core().term()) return "";
+  const auto epochs =
+      storage::DecodeMarkerContents(bucket_.objects().at(prefix + NameOf(*greatest)));
+  if (!epochs || !epochs->RowOf(greatest->term)) return "the start marker lacks its epochs";
+  for (const RemoteSegment& segment : SegmentsIn(prefix)) {
+    if (segment.generation != greatest->generation || segment.end <= greatest->start) continue;
+    const Term epoch = env_.oracle.EpochAt(group, segment.history_end() - 1);
+    if (IsOfHistory(segment, *epochs) != (segment.epoch == epoch)) {
+      return "the start marker misjudges the object " + NameOf(segment);
     }
   }
   return "";

@@ -60,6 +60,7 @@ class TierCheck {
   void CheckCovered(RaftGroupId group, Offset end);
   std::string WaitingIn(const TopicImage& topic, int32_t index);
   std::string WaitingOnReplicas(const DataPartition& leader);
+  std::string WaitingForMarker(const DataPartition& leader);
   std::string WaitingInStore(const DataPartition& leader);
 
   const TierEnv env_;

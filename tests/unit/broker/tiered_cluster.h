@@ -56,7 +56,7 @@ class TieredClusterTest : public ::testing::Test {
     };
   }
   void FailAll() { Fail({Call::kPut, Call::kGet, Call::kList, Call::kDelete}); }
-  void LeaveLittleSpace(NodeId node) {
+  void LeaveLittleSpace(NodeId node, DiskLevel level = DiskLevel::kVeryLow) {
     constexpr int64_t kLarge = int64_t{1} << 30;
     storage::FakeFileSystem& files = cluster_.files(node);
     files.SetQuota(kLarge);
@@ -67,7 +67,7 @@ class TieredClusterTest : public ::testing::Test {
     ASSERT_THAT(file, IsOk());
     ASSERT_THAT((*file)->Write(0, {&piece, 1}), IsOk());
     const int64_t used = kLarge - files.SpaceOf("/")->usable_bytes;
-    files.SetQuota(used + used / 10);
+    files.SetQuota(used + used / (level == DiskLevel::kLow ? 8 : 10));
   }
   void Heal() { bucket_.fault = nullptr; }
 

@@ -18,8 +18,8 @@ class TieredFailuresTest : public TieredClusterTest {
     EXPECT_THAT(std::string(Produce().message()), ::testing::HasSubstr("wait for their upload"));
   }
   // An idle leader looks at the disks again after its next write.
-  void PauseForDiskOf(NodeId node) {
-    LeaveLittleSpace(node);
+  void PauseForDiskOf(NodeId node, DiskLevel level = DiskLevel::kLow) {
+    LeaveLittleSpace(node, level);
     RunFor(1000);
     Produce().IgnoreError();
     RunFor(1000);
@@ -182,7 +182,7 @@ TEST_F(TieredFailuresTest, EachBrokerReportsTheFailuresOfALeaderAsAProblem) {
       cluster_.RunUntil([&] { return cluster_.core(Follower()).cluster_problem().empty(); }));
 }
 
-TEST_F(TieredFailuresTest, ThePauseLastsUntilTheFilesAreDeletedIfTheTermBeganDuringTheOutage) {
+TEST_F(TieredFailuresTest, ALowDiskEndsThePauseWithoutTheDelayOfFileDeletions) {
   FailAll();
   Start({{"file.delete.delay.ms", "60000"}});
   Write(20);
@@ -190,7 +190,13 @@ TEST_F(TieredFailuresTest, ThePauseLastsUntilTheFilesAreDeletedIfTheTermBeganDur
   Heal();
   AwaitLocalStart(8);
   RunFor(1000);
-  ExpectPause();
+  const auto deleted_on = [this](NodeId node) {
+    return *storage::GivenUpIn(cluster_.files(node),
+                               absl::StrCat("/data/t-0.", Leader()->group().value()));
+  };
+  EXPECT_THAT(deleted_on(LeaderId()), ::testing::IsEmpty());
+  EXPECT_THAT(deleted_on(Follower()), ::testing::Not(::testing::IsEmpty()));
+  EXPECT_THAT(Produce(), IsOk());
   EXPECT_THAT(cluster_.core(Follower()).cluster_problem(), ::testing::HasSubstr("nearly full"));
 }
 
@@ -204,7 +210,7 @@ TEST_F(TieredFailuresTest, ATransactionCanEndWhileProducersPause) {
 }
 
 TEST_F(TieredFailuresTest, ProducersPauseWhileAnOpenTransactionDelaysTheUploads) {
-  Start({{"file.delete.delay.ms", "5000"}});
+  Start();
   WriteInTransaction(BatchAt(0));
   Write(20);
   PauseForDiskOf(Follower());
@@ -212,8 +218,6 @@ TEST_F(TieredFailuresTest, ProducersPauseWhileAnOpenTransactionDelaysTheUploads)
   EndTransaction(TransactionResult::kCommit);
   AwaitLocalStart(8);
   RunFor(1000);
-  ExpectPause();
-  RunFor(6000);
   EXPECT_THAT(Produce(), IsOk());
 }
 
@@ -227,6 +231,15 @@ TEST_F(TieredFailuresTest, ATransactionThatDelaysTheUploadsPausesOnlyYoungerTran
   WriteInTransaction(BatchAt(22), /*sequence=*/0, kSecond);
   EndTransaction(TransactionResult::kCommit, kSecond);
   EXPECT_THAT(ProduceInTransaction(BatchAt(24), /*sequence=*/1, kSecond),
+              FailsWith(Errc::kStorage));
+}
+
+TEST_F(TieredFailuresTest, NoTransactionBeginsOnAVeryLowDisk) {
+  Start();
+  WriteInTransaction(BatchAt(0));
+  Write(20);
+  PauseForDiskOf(Follower(), DiskLevel::kVeryLow);
+  EXPECT_THAT(ProduceInTransaction(BatchAt(22), /*sequence=*/0, /*producer=*/8),
               FailsWith(Errc::kStorage));
 }
 

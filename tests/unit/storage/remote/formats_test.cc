@@ -6,6 +6,7 @@
 #include "common/crc32c.h"
 #include "common/testing/status_matchers.h"
 #include "common/types/log_start.h"
+#include "storage/remote/marker_contents.h"
 #include "storage/remote/partition_objects.h"
 #include "storage/testing/fake_object_store.h"
 
@@ -31,7 +32,8 @@ TierState SampleState() {
 }
 
 TEST(ObjectKeysTest, ANameDescribesItsSegment) {
-  const std::string name = "00000000000000000120-100-3-2000-4096-10-5-t1700000000000-000000ab.log";
+  const std::string name =
+      "00000000000000000120-100-3-2000-4096-10-5-t1700000000000-000000ab-0.log";
   EXPECT_EQ(NameOf(SampleSegment(100, 120)), name);
   EXPECT_EQ(ParseSegmentName(name), SampleSegment(100, 120));
   EXPECT_LT(NameAfter(Offset(119)), name);
@@ -52,6 +54,33 @@ TEST(ObjectKeysTest, TheMarkerOfTheLatestTermIsInEffect) {
   EXPECT_FALSE(marker.Precedes(2001)) << "a lost history began it in term 2";
   EXPECT_TRUE(marker.Precedes(3000));
   EXPECT_EQ(ParseMarkerName("start-1-2-3"), std::nullopt);
+}
+
+TEST(MarkerContentsTest, EveryChangedOrMissingByteIsNoticed) {
+  const TermRows epochs({{Term(3), LogIndex(), Offset(0)}, {Term(5), LogIndex(), Offset(25)}});
+  const std::string bytes = EncodeMarkerContents(epochs);
+  EXPECT_EQ(absl::BytesToHexString(bytes.substr(0, bytes.size() - 4)),
+            "01"
+            "00000003"
+            "0000000000000000"
+            "00000005"
+            "0000000000000019");
+  EXPECT_EQ(DecodeMarkerContents(bytes), epochs);
+  for (size_t i = 0; i < bytes.size(); ++i) {
+    std::string changed = bytes;
+    changed[i] ^= 1;
+    EXPECT_EQ(DecodeMarkerContents(changed), std::nullopt);
+    EXPECT_EQ(DecodeMarkerContents(bytes.substr(0, i)), std::nullopt);
+  }
+}
+
+TEST(PartitionObjectsTest, ASegmentWithAnOpenTransactionBelongsOnlyToTheLogWithItsMarker) {
+  RemoteSegment segment = SampleSegment(10, 20);
+  segment.later_offsets = 5;
+  EXPECT_EQ(ParseSegmentName(NameOf(segment)), segment);
+  EXPECT_TRUE(BelongsTo(segment, SampleState()));
+  segment.later_offsets = 6;
+  EXPECT_FALSE(BelongsTo(segment, SampleState()));
 }
 
 TEST(TierStateTest, ThePayloadBeginsWithTheLocalLogStart) {

@@ -74,6 +74,11 @@ TEST(TierDecisionsTest, AnUploadAddsTheEpochsThatHaveRecords) {
             TermRows({{Term(1), LogIndex(1), Offset(10)}, {Term(3), LogIndex(10), Offset(14)}}));
   EXPECT_EQ(AfterUpload(*next, RemoteTen(1), terms), std::nullopt);
   EXPECT_EQ(AfterUpload(*next, RemoteTen(3), terms), std::nullopt);
+  storage::RemoteSegment with_open_transaction = RemoteTen(1);
+  with_open_transaction.later_offsets = 1;
+  EXPECT_EQ(
+      AfterUpload(TensState(0, 10), with_open_transaction, terms)->epochs.TermOfOffset(Offset(20)),
+      Term(4));
 }
 
 TEST(TierDecisionsTest, LocalSegmentsAreDeletedWholeAndOnlyOnceUploaded) {
@@ -84,6 +89,19 @@ TEST(TierDecisionsTest, LocalSegmentsAreDeletedWholeAndOnlyOnceUploaded) {
 }
 
 // A partial listing may delete less than the whole log would, but never more.
+TEST(TierDecisionsTest, AnObjectWithAPartOfALocalSegmentAddsNoBytes) {
+  RemoteSegment part = RemoteTen(1);
+  part.end = Offset(17);
+  TierState state = TensState(17, 17);
+  state.end_position = 100;
+  int64_t bytes = 0;
+  for (const SegmentInfo& each :
+       RemoteOnlySegments(state, std::vector{RemoteTen(0), part}, LocalTens(1, 2))) {
+    bytes += each.size_bytes;
+  }
+  EXPECT_EQ(bytes, 100);
+}
+
 TEST(TierDecisionsTest, TheRetentionEqualsThatOfALocalLog) {
   const std::vector<SegmentInfo> local = LocalTens(5, 8);
   const std::vector<RemoteSegment> all = {RemoteTen(0), RemoteTen(1), RemoteTen(2), RemoteTen(3),

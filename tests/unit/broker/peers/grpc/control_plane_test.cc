@@ -279,16 +279,17 @@ TEST(ControlPlaneTest, AStreamThatIsStuckOneWayIsReplacedByDiallingAnew) {
   ASSERT_TRUE(one.StreamIs(NodeId(2), {true, false, true}));
   const NodeCondition condition{Millis(2500), {NodeId(2)}, true, raft::Degradation::kHungDisk,
                                 true,         "/data"};
-  one.plane->SendHeartbeat(
-      NodeId(2),
-      {.unheard = 7, .condition = condition, .has_slow_writes = true, .tiering = {true, true}});
+  one.plane->SendHeartbeat(NodeId(2), {.unheard = 7,
+                                       .condition = condition,
+                                       .has_slow_writes = true,
+                                       .tiering = {DiskLevel::kVeryLow, true}});
   EXPECT_TRUE(two.core.WaitUntil([&] { return two.core.heartbeats[NodeId(1)] > 0; }));
   two.core.Look<void>([&] {
     EXPECT_EQ(two.core.heartbeats[NodeId(1)], 1);
     EXPECT_EQ(two.core.last_heartbeat.unheard, 7U);
     EXPECT_EQ(two.core.last_heartbeat.condition, condition);
     EXPECT_TRUE(two.core.last_heartbeat.has_slow_writes);
-    EXPECT_EQ(two.core.last_heartbeat.tiering, (TieringCondition{true, true}));
+    EXPECT_EQ(two.core.last_heartbeat.tiering, (TieringCondition{DiskLevel::kVeryLow, true}));
   });
 }
 

@@ -1,0 +1,126 @@
+"""A store that has the objects of a history which an unclean election or a recovery has replaced."""
+import pathlib
+import shutil
+
+import pytest
+
+from support import copies, majority_loss, tiering, two_replicas
+from support.cluster import eventually
+from support.copies import garam
+
+TIERED = {"remote.storage.enable": "true", "file.delete.delay.ms": "0"}
+
+
+class Store:
+    def __init__(self, root: pathlib.Path):
+        self.root = root
+        root.mkdir()
+
+    def having(self, value):
+        return [path for path in self.root.glob("*/*/0/*.log") if value.encode() in path.read_bytes()]
+
+    def upload(self, cluster, *values):
+        for value in values:
+            two_replicas.produce(cluster, "jobs", value)
+            eventually(lambda value=value: self.having(value), 60, f"the upload of {value}", 0.05)
+
+    def await_snapshot(self):
+        tiering.await_snapshot(lambda: map(str, self.root.glob("*/cluster/*-*")))
+
+    def restore(self, cluster, name, code=0):
+        return garam(cluster, "restore", self.root, "--topic", "jobs", "--rename", f"jobs={name}", "--replicas", 1,
+                     "--config", "remote.storage.enable=false", code=code)
+
+
+@pytest.fixture
+def store(tmp_path):
+    return Store(tmp_path / "store")
+
+
+@pytest.fixture
+def cluster(make_cluster, store):
+    return make_cluster(3, {**copies.SETTINGS, "garam.remote.roll.ms": 1, "log.retention.check.interval.ms": 50,
+                            "garam.remote.snapshot.interval.ms": 200, "remote.log.storage.system.enable": "true",
+                            "rsm.config.storage.root": store.root}).start()
+
+
+def values_of(cluster, topic):
+    return [value for record in copies.read(cluster, topic) if (value := record[4].decode()) != two_replicas.MARK]
+
+
+def recover(cluster, *words):
+    """Broker 1 survives, and has been stopped."""
+    cluster[2].kill()
+    cluster[3].kill()
+    cluster[1].start()
+    eventually(lambda: majority_loss.garam(cluster, "cluster", "recover", "--lost", "2,3", "--yes", *words).code == 0,
+               60, "the recovery", 0.5)
+
+
+def test_records_that_an_unclean_election_has_lost_are_not_restored(cluster, store):
+    two_replicas.create(cluster, "jobs", [1, 2], unclean_leader_election_enable="true", **TIERED)
+    store.upload(cluster, "kept")
+    cluster[2].kill()
+    store.upload(cluster, "lost-1", "lost-2", "lost-3", "lost-4")
+    cluster[1].kill()
+    cluster[2].start()
+    two_replicas.wait_leader(cluster, "jobs", 2)
+    store.upload(cluster, "new-1", "new-2")
+    # The lost history has also enabled tiering again, which began a higher generation.
+    (lost,) = store.having("lost-1")
+    end, base, epoch, generation, rest = lost.name.split("-", 4)
+    shutil.copy(lost, lost.with_name(f"{end}-{base}-{epoch}-{int(generation) + 1}-{rest}"))
+    lost.with_name(f"start-{int(generation) + 1:020}-{int(epoch):010}-{0:020}").touch()
+    store.await_snapshot()
+    assert "jobs-0 had lost records" in store.restore(cluster, "copy")
+    assert values_of(cluster, "copy") == ["kept", "new-1", "new-2"]
+
+    for path in store.having("new-"):
+        path.unlink()
+    assert "are missing" in store.restore(cluster, "incomplete", code=1)
+
+    copies.delete_records(cluster, "jobs", copies.offsets_of(cluster, "jobs")[1])
+    store.await_snapshot()
+    store.restore(cluster, "empty")
+    assert values_of(cluster, "empty") == []
+
+
+def test_a_transaction_whose_commit_was_lost_stays_aborted_in_the_store(cluster, store):
+    cluster.create_topic("jobs", 1, 3, TIERED)
+    producer = copies.begin(cluster, "debit", "jobs")
+    eventually(lambda: any(cluster[1].data.glob("jobs-0.*/*1.log")), what="the next segment on broker 1")
+    assert cluster[1].terminate() == 0
+    producer.produce("jobs", "credit", partition=0)
+    producer.commit_transaction(copies.SECONDS)
+    eventually(lambda: store.having("credit"), 60, "the upload of the transaction", 0.05)
+    recover(cluster)
+    store.upload(cluster, "after")
+    assert len(store.having("debit")) == 2
+    assert majority_loss.garam(cluster, "config", "set", "--topic", "jobs", "local.retention.ms=1").code == 0
+    tiering.await_local_start(cluster, "jobs", copies.offsets_of(cluster, "jobs")[1])
+    assert values_of(cluster, "jobs") == ["after"]
+    store.await_snapshot()
+    store.restore(cluster, "copy")
+    assert values_of(cluster, "copy") == ["after"]
+
+
+def test_a_snapshot_from_before_a_partition_started_again_hides_no_record(cluster, store, tmp_path):
+    two_replicas.create(cluster, "jobs", [2], **TIERED)
+    store.upload(cluster, "old-1", "old-2")
+    copies.delete_records(cluster, "jobs", 2)
+    copies.commit(cluster, "workers", "jobs", 3)
+    store.await_snapshot()
+    cluster.kill_all()
+    (snapshots,) = store.root.glob("*/cluster")
+    shutil.copytree(snapshots, tmp_path / "snapshots")
+    recover(cluster, "--allow-empty")
+    values = [f"new-{number}" for number in range(5)]
+    store.upload(cluster, *values)
+    cluster[1].kill()
+    shutil.rmtree(snapshots)
+    shutil.copytree(tmp_path / "snapshots", snapshots)
+    cluster[1].start(**{"remote.log.storage.system.enable": "false"})
+    cluster.wait_ready()
+    assert "started again, so its earlier objects" in store.restore(cluster, "copy")
+    assert values_of(cluster, "copy") == values
+    assert copies.committed(cluster, "workers", "copy")[0] == 0
