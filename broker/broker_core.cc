@@ -105,7 +105,8 @@ Cluster::Env BrokerCore::ClusterEnv() {
       env_.discovery_service,
       &event_log_,
       env_.disk_probe,
-      [this] { return HasTieringFailures(); }};
+      [this] { return HasTieringFailures(); },
+      [this] { return remote_->stats().HasBacklog(); }};
 }
 
 PartitionSet::Options BrokerCore::SetOptions() {

@@ -24,6 +24,7 @@ void BrokerCore::MakeTiering() {
           ? settings.cache_bytes
           : static_cast<size_t>(config_.memory_budget_bytes / kRemoteMemoryDivisor),
       [this] { return image(); }, [this] { return cluster_.tiering().DiskLevels(); },
+      [this] { return cluster_.tiering().HasBacklog(live_brokers()); },
       [this](size_t shard, auto done) { CatchUpMetadata(*this, shard, std::move(done)); },
       [this](size_t shard, RemoteStorage::StatusDone done) {
         AskController(ClaimRemoteStore{config_.node_id}, env_.clock.Mono() + kTieringRequestTimeout,

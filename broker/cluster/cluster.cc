@@ -37,7 +37,7 @@ Cluster::Cluster(const BrokerConfig& config, Env env)
                     env_.event_log, std::bind_front(&Cluster::OnDegraded, this),
                     [this] { return leaders_.LacksSpace(config_.node_id); }}),
       tiering_({config_.node_id, env_.files, env_.pool, env_.clock, env_.data_directory.path(),
-                env_.has_tiering_failures}),
+                env_.has_tiering_failures, env_.has_tiering_backlog}),
       nodes_(NodeOptions()),
       leader_tracker_({env_.executor, env_.clock, config_.node_id, leaders_, nodes_,
                        [this] { return image(); }, env_.event_log}),

@@ -89,6 +89,7 @@ class Cluster {
     EventLog* event_log = nullptr;
     storage::DiskProbe* disk_probe = nullptr;
     std::function<bool()> has_tiering_failures;
+    std::function<bool()> has_tiering_backlog;
   };
 
   Cluster(const BrokerConfig& config, Env env);

@@ -44,6 +44,18 @@ Duration SnapshotIntervalOf(const BrokerConfig& config) {
   return BoundedMillis(interval_ms);
 }
 
+// Kafka's protocol does not show them.
+void AddRaftGroups(const MetadataImage& image, RaftGroupId next_group, backup::Manifest& manifest) {
+  for (backup::Topic& topic : manifest.topics) {
+    topic.next_group_in_keys = storage::GroupInKeys(next_group);
+    const std::shared_ptr<const TopicImage> found = image.FindTopic(topic.id);
+    if (found == nullptr) continue;
+    for (size_t i = 0; i < std::min(topic.partitions.size(), found->partitions.size()); ++i) {
+      topic.partitions[i].group_in_keys = storage::GroupInKeys(found->partitions[i].group);
+    }
+  }
+}
+
 }  // namespace
 
 SnapshotWriter::SnapshotWriter(const Broker& broker, RelayTo relay, storage::ObjectStore& store)
@@ -131,7 +143,9 @@ absl::Status SnapshotWriter::WriteIfDue(uint64_t store_id) {
                          .request_timeout = kSnapshotReadTimeout,
                          .api_timeout = kSnapshotReadTimeout},
                         network, [](std::string_view /*warning*/) {});
-  ASSIGN_OR_RETURN(const backup::Manifest manifest, backup::ReadClusterState(client, network));
+  const RaftGroupId next_group = broker_.image()->next_group();
+  ASSIGN_OR_RETURN(backup::Manifest manifest, backup::ReadClusterState(client, network));
+  AddRaftGroups(*broker_.image(), next_group, manifest);
   if (is_cancelled_) return absl::CancelledError();
   RETURN_IF_ERROR(snapshots.Add(listing, manifest, now_ms));
   newest_ms_ = now_ms;

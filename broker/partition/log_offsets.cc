@@ -21,6 +21,8 @@ void LogOffsets::AddBoundary(LogIndex index, Offset next) {
 
 void LogOffsets::Replace(LogIndex last, Offset next) {
   next_ = appended_ = next;
+  // After an unclean election, the leader's log can end below what this replica had committed.
+  high_watermark_ = std::min(high_watermark_, next);
   boundaries_.clear();
   boundaries_.push_back({last, next, 0});
 }

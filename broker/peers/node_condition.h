@@ -36,6 +36,7 @@ struct NodeCondition {
 struct TieringCondition {
   DiskLevel disk = DiskLevel::kAmple;
   bool has_failures = false;  // The last attempt of an upload, a deletion or a read has failed.
+  bool has_backlog = false;   // It leads a partition whose segments wait on a low disk.
 
   friend bool operator==(const TieringCondition&, const TieringCondition&) = default;
 };

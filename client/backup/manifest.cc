@@ -49,6 +49,7 @@ json::object ToJson(const Partition& partition) {
   if (!share_starts.empty()) object["share_starts"] = std::move(share_starts);
   if (partition.is_end_deleted) object["end_deleted"] = 1;
   if (partition.uploaded_end > 0) object["uploaded_end"] = partition.uploaded_end;
+  if (partition.group_in_keys > 0) object["raft_group"] = partition.group_in_keys;
   return object;
 }
 
@@ -89,6 +90,7 @@ json::object ToJson(const Topic& topic) {
   if (topic.started_ms > 0) object["started_ms"] = topic.started_ms;
   if (topic.is_stale) object["stale"] = 1;
   if (topic.are_keys_checked) object["keys_checked"] = 1;
+  if (topic.next_group_in_keys > 0) object["next_raft_group"] = topic.next_group_in_keys;
   AddOptionalItems(object, "removed_denials", topic.removed_denials);
   json::array share_groups;
   for (const auto& [id, configs] : topic.share_groups) {
@@ -163,6 +165,8 @@ Partition ReadPartition(FieldReader& read, const json::value& object) {
   partition.records = read.Number(object, "records", 0, partition.end.offset);
   partition.is_end_deleted = read.OptionalNumber(object, "end_deleted", 1) == 1;
   partition.uploaded_end = read.OptionalNumber(object, "uploaded_end", kRestoredOffsetMax);
+  partition.group_in_keys =
+      static_cast<uint64_t>(read.OptionalNumber(object, "raft_group", INT64_MAX));
   for (const json::value& group : read.Items(object, "groups")) {
     partition.groups[read.Text(group, "id")] = {read.Number(group, "offset", 0, INT64_MAX),
                                                 read.Text(group, "metadata")};
@@ -195,6 +199,8 @@ Topic ReadTopic(FieldReader& read, const json::value& object) {
   topic.started_ms = read.OptionalNumber(object, "started_ms", INT64_MAX);
   topic.is_stale = read.OptionalNumber(object, "stale", 1) == 1;
   topic.are_keys_checked = read.OptionalNumber(object, "keys_checked", 1) == 1;
+  topic.next_group_in_keys =
+      static_cast<uint64_t>(read.OptionalNumber(object, "next_raft_group", INT64_MAX));
   for (const json::value& partition : read.Items(object, "partitions")) {
     if (read.invalid() == nullptr) topic.partitions.push_back(ReadPartition(read, partition));
   }

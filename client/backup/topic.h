@@ -43,6 +43,7 @@ struct Partition {
   std::map<std::string, int64_t> share_starts{};  // The start offsets of share groups.
   bool is_end_deleted = false;  // In a backup: the source had deleted all offsets before `end`.
   int64_t uploaded_end = 0;     // In a snapshot: the object store had the offsets below it.
+  uint64_t group_in_keys = 0;   // In a snapshot: see storage::GroupInKeys.
 
   friend bool operator==(const Partition&, const Partition&) = default;
 };
@@ -70,6 +71,8 @@ struct Topic {
   bool are_keys_checked = false;
   // In a restore from tiered storage: identifies the offsets whose objects are missing, if any are.
   uint32_t missing_checksum = 0;
+  // In a snapshot: no partition that is added later has a lower `group_in_keys`.
+  uint64_t next_group_in_keys = 0;
 
   friend bool operator==(const Topic&, const Topic&) = default;
 };

@@ -37,8 +37,29 @@ std::string TopicPrefix(uint64_t store_id, const TopicId& topic) {
   return fmt::format("{}{}/", ClusterPrefix(store_id), topic.ToString());
 }
 
-std::string PartitionPrefix(uint64_t store_id, const TopicId& topic, int32_t partition) {
-  return fmt::format("{}{}/", TopicPrefix(store_id, topic), partition);
+std::string PartitionPrefix(uint64_t store_id, const TopicId& topic, int32_t partition,
+                            RaftGroupId group) {
+  return TopicPrefix(store_id, topic) + NameOf(PartitionDirectory{partition, GroupInKeys(group)}) +
+         "/";
+}
+
+uint64_t GroupInKeys(RaftGroupId group) {
+  constexpr uint64_t kFirstGroupInKeys = 1'000'000;
+  return group.value() < kFirstGroupInKeys ? 0 : group.value();
+}
+
+std::string NameOf(const PartitionDirectory& directory) {
+  return directory.group == 0 ? std::to_string(directory.partition)
+                              : fmt::format("{}.{}", directory.partition, directory.group);
+}
+
+std::optional<PartitionDirectory> ParseDirectoryName(std::string_view name) {
+  std::string_view rest = name;
+  PartitionDirectory directory;
+  directory.partition = TakeNumber<int32_t>(rest);
+  directory.group = TakeNumber<uint64_t>(rest);
+  if (directory.partition < 0 || NameOf(directory) != name) return std::nullopt;
+  return directory;
 }
 
 std::string NameOf(const RemoteSegment& segment) {

@@ -18,7 +18,23 @@ namespace garam::storage {
 // Each prefix ends with a slash.
 std::string ClusterPrefix(uint64_t store_id);
 std::string TopicPrefix(uint64_t store_id, const TopicId& topic);
-std::string PartitionPrefix(uint64_t store_id, const TopicId& topic, int32_t partition);
+std::string PartitionPrefix(uint64_t store_id, const TopicId& topic, int32_t partition,
+                            RaftGroupId group);
+
+// A recovery can lose a partition, which is then added again. It also skips a million group IDs, so
+// only the IDs from a million on are part of a key. This returns 0 for the others.
+uint64_t GroupInKeys(RaftGroupId group);
+
+// The part of a key between its topic and its name.
+struct PartitionDirectory {
+  int32_t partition = 0;
+  uint64_t group = 0;  // See GroupInKeys.
+
+  friend auto operator<=>(const PartitionDirectory&, const PartitionDirectory&) = default;
+};
+
+std::string NameOf(const PartitionDirectory& directory);
+std::optional<PartitionDirectory> ParseDirectoryName(std::string_view name);
 
 // A sealed segment and its trailer in one object. Objects with the same name have the same bytes.
 struct RemoteSegment {

@@ -52,6 +52,10 @@ class PartitionObjects {
   absl::Status Put(const std::string& name, ObjectBody& body) const {
     return store_.Put(prefix_ + name, body);
   }
+  // The object must not be empty.
+  absl::Status CheckExists(const std::string& name) const {
+    return store_.GetUnpaced(prefix_ + name, 0, 1).status();
+  }
   absl::Status Delete(const std::string& name) const { return store_.Delete(prefix_ + name); }
 
   // The error for an offset that no object has. The records continue at `next`.

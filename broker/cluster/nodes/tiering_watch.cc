@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "common/logging.h"
 #include "storage/files/free_space.h"
 
@@ -21,9 +23,11 @@ std::string DescribeLowDisk(NodeId node) {
 TieringCondition TieringWatch::Beat() {
   MeasureIfDue();
   const bool has_failures = options_.has_failures();
+  const bool has_backlog = options_.has_backlog();
   const MutexLock lock(mutex_);
   TieringCondition& own = conditions_[options_.self];
   own.has_failures = has_failures;
+  own.has_backlog = has_backlog;
   return own;
 }
 
@@ -39,6 +43,13 @@ std::map<NodeId, DiskLevel> TieringWatch::DiskLevels() {
   const MutexLock lock(mutex_);
   for (const auto& [node, condition] : conditions_) levels[node] = condition.disk;
   return levels;
+}
+
+bool TieringWatch::HasBacklog(const std::set<NodeId>& live) const {
+  const MutexLock lock(mutex_);
+  return std::ranges::any_of(conditions_, [&live](const auto& each) {
+    return each.second.has_backlog && live.contains(each.first);
+  });
 }
 
 std::vector<std::string> TieringWatch::Problems(const std::set<NodeId>& live) const {

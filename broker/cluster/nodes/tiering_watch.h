@@ -29,6 +29,7 @@ class TieringWatch {
     const Clock& clock;
     std::string directory;
     std::function<bool()> has_failures;
+    std::function<bool()> has_backlog;
   };
 
   explicit TieringWatch(Options options) : options_(std::move(options)) {}
@@ -38,6 +39,7 @@ class TieringWatch {
   void OnHeartbeat(NodeId from, const TieringCondition& condition);
 
   std::map<NodeId, DiskLevel> DiskLevels();
+  bool HasBacklog(const std::set<NodeId>& live) const;
   // One line for each problem of these brokers.
   std::vector<std::string> Problems(const std::set<NodeId>& live) const;
 

@@ -123,7 +123,8 @@ void RemoteCleaner::Publish() {
       [marker, epochs = std::move(epochs)](const PartitionObjects& objects) {
         storage::BytesBody body(
             Bytes::Take(storage::EncodeMarkerContents(EpochsFrom(marker.start, epochs))));
-        return objects.Put(NameOf(marker), body);
+        RETURN_IF_ERROR(objects.Put(NameOf(marker), body));
+        return objects.CheckExists(NameOf(marker));
       },
       [this, marker](const absl::Status& status) {
         if (!task_.End(status, "write to the object store")) return;

@@ -114,6 +114,11 @@ bool RemoteStatsRegistry::HasFailures() {
   return std::ranges::any_of(topics_, [](const auto& topic) { return topic.second->failing > 0; });
 }
 
+bool RemoteStatsRegistry::HasBacklog() {
+  const MutexLock lock(mutex_);
+  return std::ranges::any_of(topics_, [](const auto& topic) { return topic.second->backlogs > 0; });
+}
+
 void RemoteStatsRegistry::CollectMetrics(MetricSink& sink) {
   const MutexLock lock(mutex_);
   std::erase_if(topics_, [](const auto& topic) { return topic.second.use_count() == 1; });

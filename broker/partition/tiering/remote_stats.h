@@ -33,6 +33,7 @@ struct RemoteStats {
   Gauge delete_lag_segments{0};
   Gauge size_bytes{0};
   Gauge failing{0};
+  Gauge backlogs{0};  // The partitions whose segments wait on a low disk.
 };
 
 // One partition's part of a gauge.
@@ -55,6 +56,7 @@ class RemoteStatsRegistry {
  public:
   std::shared_ptr<RemoteStats> Of(const std::string& topic);
   bool HasFailures();
+  bool HasBacklog();
   // Reports each topic that has a tiered partition on this broker.
   void CollectMetrics(MetricSink& sink);
 

@@ -41,6 +41,7 @@ class RemoteStorage : public std::enable_shared_from_this<RemoteStorage> {
     size_t memory_bytes = 0;
     std::function<std::shared_ptr<const MetadataImage>()> image;
     std::function<std::map<NodeId, DiskLevel>()> disk_levels;
+    std::function<bool()> has_backlog;  // On any broker; see TieringCondition.
     // As CatchUpMetadata.
     std::function<void(size_t shard, StatusDone)> catch_up;
     // Sends ClaimRemoteStore to the controller.

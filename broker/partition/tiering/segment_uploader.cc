@@ -29,7 +29,8 @@ SegmentUploader::SegmentUploader(const TierContext& context, const ProducerKeepe
       cleaner_(cleaner),
       task_(context, context.stats->copy_errors, [this] { Step(); }),
       lag_bytes_(context.stats->copy_lag_bytes),
-      lag_segments_(context.stats->copy_lag_segments) {}
+      lag_segments_(context.stats->copy_lag_segments),
+      backlog_(context.stats->backlogs) {}
 
 bool SegmentUploader::IsCopying() const {
   const TopicConfig& config = *context_.partition.config;
@@ -68,7 +69,11 @@ void SegmentUploader::Observe() {
   lag_bytes_.Set(bytes);
   lag_segments_.Set(count);
   disk_ = LowestDiskInIsr();
-  writer_.SetPause(count > 0 ? DecidePause(local) : std::nullopt);
+  const bool has_backlog = count > 0 && disk_ != DiskLevel::kAmple;
+  backlog_.Set(has_backlog ? 1 : 0);
+  // The active segments of the other partitions must not take the rest of the space.
+  const bool yields = disk_ == DiskLevel::kVeryLow && context_.remote->env().has_backlog();
+  writer_.SetPause(has_backlog || yields ? std::optional(DecidePause(local)) : std::nullopt);
 }
 
 DiskLevel SegmentUploader::LowestDiskInIsr() const {
@@ -83,8 +88,7 @@ DiskLevel SegmentUploader::LowestDiskInIsr() const {
 
 // A replica with a full disk could not write the entries that commit uploads and free space. On a
 // very low disk, transactions that wait for each other time out instead.
-std::optional<UploadPause> SegmentUploader::DecidePause(LocalSegments local) const {
-  if (disk_ == DiskLevel::kAmple) return std::nullopt;
+UploadPause SegmentUploader::DecidePause(LocalSegments local) const {
   const bool is_blocked =
       FindNextUpload(local) == nullptr && StableEnd() < context_.partition.offsets.high_watermark();
   if (!is_blocked || disk_ == DiskLevel::kVeryLow) return UploadPause{};

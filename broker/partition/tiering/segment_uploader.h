@@ -29,7 +29,8 @@ class SegmentUploader {
   // Rolls the active segment if it is old or exceeds the local retention, so that it is uploaded.
   void RollIfDue();
   // Sets the gauges of the segments that wait for their upload, and pauses the producers if there
-  // are such segments and the disk of an in-sync replica is nearly full.
+  // are such segments and the disk of an in-sync replica is low
+  // (docs/design/tiered-storage.md#low-disks).
   void Observe();
 
  private:
@@ -37,7 +38,7 @@ class SegmentUploader {
   Offset StableEnd() const;
   std::optional<RetentionStep> DecideLocalRetention(LocalSegments local) const;
   DiskLevel LowestDiskInIsr() const;
-  std::optional<UploadPause> DecidePause(LocalSegments local) const;
+  UploadPause DecidePause(LocalSegments local) const;
   const storage::SegmentInfo* FindNextUpload(LocalSegments local) const;
   void Step();
   bool Upload(const storage::SegmentInfo& segment);
@@ -57,6 +58,7 @@ class SegmentUploader {
   TierTask task_;
   GaugePart lag_bytes_;
   GaugePart lag_segments_;
+  GaugePart backlog_;
   Lifetime lifetime_;
 };
 

@@ -36,7 +36,7 @@ struct TierContext {
     remote->Run(
         lane, executor(),
         [prefix = storage::PartitionPrefix(state()->store_id, partition.identity.topic_id,
-                                           partition.identity.index),
+                                           partition.identity.index, partition.replica.group()),
          work = std::move(work)](storage::ObjectStore& store) mutable {
           return work(storage::PartitionObjects(store, prefix));
         },

@@ -124,7 +124,7 @@ std::vector<SegmentInfo> RemoteOnlySegments(const TierState& state,
   const int64_t local_position = state.end_position - UploadedLocalBytes(state, local);
   // The size of the first element does not affect whether it is deleted.
   int64_t position = listed.empty() ? local_position : listed.front().position;
-  // The local log can start within a segment. The objects of that part must not count again.
+  // The local log can start within a segment. That segment counts only as a local one.
   const auto first =
       std::ranges::upper_bound(local, state.local_start, {}, &SegmentInfo::next_offset);
   const Offset only_remote_end =
@@ -135,8 +135,7 @@ std::vector<SegmentInfo> RemoteOnlySegments(const TierState& state,
     add(segment.end, segment.end_position() - position, segment.time_ms);
     position = segment.end_position();
   }
-  if (next < state.local_start)
-    add(state.local_start, local_position - position, state.remote_time_ms);
+  if (next < only_remote_end) add(only_remote_end, local_position - position, state.remote_time_ms);
   return segments;
 }
 

@@ -120,6 +120,7 @@ void ToProto(const Heartbeat& from, control::Heartbeat& to) {
   to.set_stop_phase(static_cast<uint32_t>(from.stop_phase));
   to.set_disk_level(static_cast<uint32_t>(from.tiering.disk));
   to.set_has_tiering_failures(from.tiering.has_failures);
+  to.set_has_tiering_backlog(from.tiering.has_backlog);
   to.set_uptime_ms(static_cast<uint64_t>(std::chrono::duration_cast<Millis>(from.uptime).count()));
 }
 
@@ -133,7 +134,7 @@ Heartbeat FromProto(const control::Heartbeat& from) {
           StopPhaseOf(from.stop_phase()),
           {static_cast<DiskLevel>(
                std::min(from.disk_level(), static_cast<uint32_t>(DiskLevel::kVeryLow))),
-           from.has_tiering_failures()}};
+           from.has_tiering_failures(), from.has_tiering_backlog()}};
 }
 
 void ToProto(const LeaderState& from, control::LeaderState& to) {

@@ -40,18 +40,12 @@ void ReadUploadedEnds(Source& source, std::vector<Topic>& topics) {
 
 // They are read after the offsets, so no record below an end has a later epoch.
 absl::Status ReadLeaderEpochs(client::Client& client, std::vector<Topic>& topics) {
-  std::map<std::string, Topic*> tiered;
-  std::vector<std::string> names;
-  for (Topic& topic : topics) {
-    if (!HasTrueConfig(topic, kTieringConfig)) continue;
-    tiered[topic.name] = &topic;
-    names.push_back(topic.name);
-  }
-  if (names.empty()) return absl::OkStatus();
-  ASSIGN_OR_RETURN(const kafka::MetadataResponse metadata, client.Metadata(&names));
+  std::map<std::string, Topic*> by_name;
+  for (Topic& topic : topics) by_name[topic.name] = &topic;
+  ASSIGN_OR_RETURN(const kafka::MetadataResponse metadata, client.Metadata(nullptr));
   for (const auto& topic : metadata.topics) {
-    const auto found = tiered.find(topic.name.value_or(""));
-    if (found == tiered.end()) continue;
+    const auto found = by_name.find(topic.name.value_or(""));
+    if (found == by_name.end()) continue;
     std::vector<Partition>& partitions = found->second->partitions;
     for (const auto& each : topic.partitions) {
       const auto index = static_cast<size_t>(each.partition_index);

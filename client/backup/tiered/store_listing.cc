@@ -8,7 +8,6 @@
 #include "client/backup/tiered/snapshots.h"
 #include "common/records/restore.h"
 #include "common/status.h"
-#include "common/text/numbers.h"
 
 namespace garam::backup {
 namespace {
@@ -23,20 +22,18 @@ void AddListedObject(const std::string& key, int64_t size, std::map<Uuid, Listed
   const std::vector<std::string> parts = absl::StrSplit(key, '/');
   if (parts.size() != 3) return;
   const std::optional<Uuid> id = Uuid::Parse(parts[0]);
-  int32_t number = 0;
-  if (!id || id->ToString() != parts[0] || !ParseNumber(parts[1], number) || number < 0 ||
-      number >= kPartitionsMax || std::to_string(number) != parts[1]) {
+  const auto directory = storage::ParseDirectoryName(parts[1]);
+  if (!id || id->ToString() != parts[0] || !directory || directory->partition >= kPartitionsMax)
     return;
-  }
   const auto marker = storage::ParseMarkerName(parts[2]);
   const auto segment = storage::ParseSegmentName(parts[2]);
   if (marker && marker->start.value() < kRestoredOffsetMax) {
-    ListedPartition& partition = topics[*id][number];
+    ListedPartition& partition = topics[*id][*directory];
     if (marker < partition.marker) return;
     partition.marker = marker;
     partition.marker_bytes = size;
   } else if (segment && segment->end.value() < kRestoredOffsetMax) {
-    ListedPartition& partition = topics[*id][number];
+    ListedPartition& partition = topics[*id][*directory];
     partition.segments.push_back(*segment);
     if (size != segment->object_bytes()) partition.wrong_sizes[*segment] = size;
   }

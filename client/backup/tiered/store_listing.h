@@ -27,7 +27,7 @@ struct ListedPartition {
   std::optional<storage::StartMarker> marker{};             // The greatest.
   int64_t marker_bytes = 0;
 };
-using ListedTopic = std::map<int32_t, ListedPartition>;
+using ListedTopic = std::map<storage::PartitionDirectory, ListedPartition>;
 
 // It ignores the keys that are neither segments nor start markers.
 absl::StatusOr<std::map<Uuid, ListedTopic>> ListStoredTopics(storage::ObjectStore& store,

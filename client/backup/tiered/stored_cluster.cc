@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <limits>
+#include <iterator>
 #include <map>
 #include <optional>
 #include <set>
@@ -68,15 +68,26 @@ void ForgetLostOffsets(const TermRows& epochs, Partition& partition) {
   const std::vector<TermRow>& rows = epochs.rows();
   const auto next =
       std::ranges::upper_bound(rows, Term(partition.end.leader_epoch), {}, &TermRow::term);
-  if (partition.end.leader_epoch < 0 || next == rows.end()) return;
+  if (partition.end.leader_epoch <= 0 || next == rows.end()) return;
   const int64_t kept_end = next->first_offset.value();
-  if (partition.end.offset <= kept_end) return;
   const auto limit = [kept_end](int64_t& offset) { offset = std::min(offset, kept_end); };
   limit(partition.start_offset);
   limit(partition.end.offset);
   limit(partition.uploaded_end);
   for (auto& [group, committed] : partition.groups) limit(committed.offset);
   for (auto& [group, start] : partition.share_starts) limit(start);
+}
+
+// Whether the snapshot of `topic` is later than the objects of `directory`, and does not have them.
+bool IsFromLostHistory(const Topic& topic, const storage::PartitionDirectory& directory,
+                       const std::optional<storage::StartMarker>& marker) {
+  if (directory.partition >= std::ssize(topic.partitions))
+    return directory.group < topic.next_group_in_keys;
+  const Partition& partition = topic.partitions[static_cast<size_t>(directory.partition)];
+  if (directory.group != partition.group_in_keys) return directory.group < partition.group_in_keys;
+  // A leader that has enabled tiering after the snapshot has at least the snapshot's epoch.
+  return marker && !HasTrueConfig(topic, kTieringConfig) &&
+         marker->term < Term(partition.end.leader_epoch);
 }
 
 class StoredTopicPlanner {
@@ -87,13 +98,20 @@ class StoredTopicPlanner {
   absl::Status Plan(size_t index, ListedTopic listed) {
     Topic& topic = cluster_.source.manifest.topics[index];
     const size_t earlier = cluster_.missing.size();
-    // Partitions may have been added since the snapshot.
-    if (!listed.empty() && listed.rbegin()->first >= std::ssize(topic.partitions)) {
-      topic.partitions.resize(static_cast<size_t>(listed.rbegin()->first) + 1);
+    DropLostPartitions(topic, listed);
+    // Partitions may have been added since the snapshot, also in the place of lost ones.
+    for (const auto& [directory, objects] : listed) {
+      const auto i = static_cast<size_t>(directory.partition);
+      topic.partitions.resize(std::max(topic.partitions.size(), i + 1));
+      if (topic.partitions[i].group_in_keys == directory.group) continue;
+      topic.partitions[i] = {.group_in_keys = directory.group};
     }
     for (int32_t i = 0; i < std::ssize(topic.partitions); ++i) {
-      planned_.push_back({index, i, fmt::format("{}{}/{}/", prefix_, topic.id.ToString(), i)});
-      RETURN_IF_ERROR(PlanPartition(topic, listed[i], planned_.back()));
+      const storage::PartitionDirectory directory{
+          i, topic.partitions[static_cast<size_t>(i)].group_in_keys};
+      planned_.push_back(
+          {index, i, fmt::format("{}{}/{}/", prefix_, topic.id.ToString(), NameOf(directory))});
+      RETURN_IF_ERROR(PlanPartition(topic, listed[directory], planned_.back()));
     }
     // A continued restore could not fill the offsets that an earlier run has left empty.
     for (const MissingOffsets& each : std::span(cluster_.missing).subspan(earlier)) {
@@ -109,6 +127,20 @@ class StoredTopicPlanner {
 
  private:
   using Cause = MissingOffsets::Cause;
+
+  // A recovery can lose the change that added a partition, or that enabled its tiering.
+  void DropLostPartitions(const Topic& topic, ListedTopic& listed) {
+    for (auto each = listed.begin(); each != listed.end();) {
+      const auto& [directory, objects] = *each;
+      const auto next = std::next(each);
+      const bool is_replaced = next != listed.end() && next->first.partition == directory.partition;
+      if (is_replaced || IsFromLostHistory(topic, directory, objects.marker)) {
+        AddAbandoned(topic, directory.partition, objects.segments);
+        listed.erase(each);
+      }
+      each = next;
+    }
+  }
 
   // It replaces the snapshot's offsets with those that will be restored.
   absl::Status PlanPartition(Topic& topic, const ListedPartition& listed, StoredPartition& stored) {
@@ -205,18 +237,27 @@ class StoredTopicPlanner {
                                                     const std::optional<TermRows>& epochs,
                                                     const StoredPartition& stored) {
     std::vector<storage::RemoteSegment> own;
-    OffsetRange others{std::numeric_limits<int64_t>::max(), 0};
+    std::vector<storage::RemoteSegment> lost;
     for (const storage::RemoteSegment& segment : listed.segments) {
       if (segment.end <= marker.start) continue;
       if (segment.generation == marker.generation && (!epochs || IsOfHistory(segment, *epochs))) {
         own.push_back(segment);
-      } else if (segment.generation != marker.generation || segment.later_offsets == 0) {
-        others.from = std::min(others.from, segment.base.value());
-        others.to = std::max(others.to, segment.end.value());
+      } else if (segment.generation != marker.generation || segment.later_offsets == 0 ||
+                 epochs->TermOfOffset(segment.end - 1) > segment.epoch) {
+        lost.push_back(segment);
       }
     }
-    AddOffsets(Cause::kAbandoned, topic, stored, others);
+    AddAbandoned(topic, stored.partition, lost);
     return own;
+  }
+
+  void AddAbandoned(const Topic& topic, int32_t partition,
+                    const std::vector<storage::RemoteSegment>& segments) {
+    if (segments.empty()) return;
+    const OffsetRange offsets{
+        std::ranges::min(segments, {}, &storage::RemoteSegment::base).base.value(),
+        std::ranges::max(segments).end.value()};
+    cluster_.missing.push_back({Cause::kAbandoned, topic.name, partition, offsets});
   }
 
   // A key begins with its segment's end offset.

@@ -13,7 +13,7 @@ namespace {
 
 // The lost brokers may have assigned ids in commands that no survivor has received.
 constexpr int64_t kProducerIdsSkipped = 1'000'000'000;
-constexpr uint64_t kGroupIdsSkipped = 1'000'000;
+constexpr uint64_t kGroupIdsSkipped = 1'000'000;  // storage::GroupInKeys relies on it.
 
 }  // namespace
 

@@ -4,7 +4,7 @@ import shutil
 
 import pytest
 
-from support import copies, majority_loss, tiering, two_replicas
+from support import copies, garam_tools, majority_loss, tiering, two_replicas
 from support.cluster import eventually
 from support.copies import garam
 
@@ -17,7 +17,7 @@ class Store:
         root.mkdir()
 
     def having(self, value):
-        return [path for path in self.root.glob("*/*/0/*.log") if value.encode() in path.read_bytes()]
+        return [path for path in self.root.glob("*/*/*/*.log") if value.encode() in path.read_bytes()]
 
     def upload(self, cluster, *values):
         for value in values:
@@ -27,8 +27,8 @@ class Store:
     def await_snapshot(self):
         tiering.await_snapshot(lambda: map(str, self.root.glob("*/cluster/*-*")))
 
-    def restore(self, cluster, name, code=0):
-        return garam(cluster, "restore", self.root, "--topic", "jobs", "--rename", f"jobs={name}", "--replicas", 1,
+    def restore(self, cluster, name, code=0, topic="jobs"):
+        return garam(cluster, "restore", self.root, "--topic", topic, "--rename", f"{topic}={name}", "--replicas", 1,
                      "--config", "remote.storage.enable=false", code=code)
 
 
@@ -124,3 +124,35 @@ def test_a_snapshot_from_before_a_partition_started_again_hides_no_record(cluste
     assert "started again, so its earlier objects" in store.restore(cluster, "copy")
     assert values_of(cluster, "copy") == values
     assert copies.committed(cluster, "workers", "copy")[0] == 0
+
+
+def test_a_recovery_that_loses_changes_of_topics_disowns_their_objects(cluster, store):
+    cluster.create_topic("jobs", 1, 3, TIERED)
+    cluster.create_topic("plain", 1, 3)
+    store.upload(cluster, "kept")
+    assert cluster[1].terminate() == 0
+
+    def run(*words, node=1):
+        option = "--bootstrap-server" if words[0].startswith("kafka-") else "--brokers"
+        ended = garam_tools.run_words(words[0], [*words[1:], option, majority_loss.address(cluster, node)])
+        assert ended.code == 0, ended.err
+
+    def write(value, topic, partition, node=1):
+        run("produce", topic, "--partition", str(partition), value, node=node)
+        eventually(lambda: store.having(value), 60, f"the upload of {value}", 0.05)
+
+    run("kafka-topics", "--alter", "--topic", "jobs", "--partitions", "3", node=2)
+    run("config", "set", "--topic", "plain", "remote.storage.enable=true", node=2)
+    for value, topic, partition in ("lost-1", "jobs", 1), ("lost-2", "jobs", 2), ("lost-3", "plain", 0):
+        write(value, topic, partition, node=2)
+    recover(cluster)
+    run("kafka-topics", "--alter", "--topic", "jobs", "--partitions", "2")
+    write("new", "jobs", 1)
+    run("config", "set", "--topic", "jobs", "local.retention.ms=1")
+    tiering.await_local_start(cluster, "jobs", 1, partition=1)
+    assert values_of(cluster, "jobs") == ["kept", "new"]
+    store.await_snapshot()
+    assert "jobs-2 had lost records" in store.restore(cluster, "copy")
+    assert (values_of(cluster, "copy"), len(cluster.leaders("copy"))) == (["kept", "new"], 2)
+    assert "plain-0 had lost records" in store.restore(cluster, "other", topic="plain")
+    assert values_of(cluster, "other") == []

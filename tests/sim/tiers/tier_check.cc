@@ -97,9 +97,9 @@ void TierCheck::Check(const SimNode& node, const Replica& replica) {
   auto found = groups_.find(replica.group());
   if (found == groups_.end()) {
     const auto& partition = dynamic_cast<const DataPartition&>(replica.events());
-    Tiered tiered{
-        partition.topic_id(),
-        storage::PartitionPrefix(state->store_id, partition.topic_id(), partition.index())};
+    Tiered tiered{partition.topic_id(),
+                  storage::PartitionPrefix(state->store_id, partition.topic_id(), partition.index(),
+                                           replica.group())};
     found = groups_.emplace(replica.group(), std::move(tiered)).first;
   }
   if (std::exchange(found->second.checked, state) == state) return;

@@ -234,6 +234,27 @@ TEST_F(TieredFailuresTest, ATransactionThatDelaysTheUploadsPausesOnlyYoungerTran
               FailsWith(Errc::kStorage));
 }
 
+TEST_F(TieredFailuresTest, AVeryLowDiskAlsoPausesThePartitionsWithoutSealedSegments) {
+  Start();
+  ASSERT_TRUE(cluster_.CreateTopic("quiet", {{"remote.storage.enable", "true"}}));
+  FailAll();
+  Write(20);
+  PauseForDiskOf(Follower(), DiskLevel::kVeryLow);
+  const auto produce = [this] {
+    RunFor(1000);
+    return Await<absl::StatusOr<ProduceResult>>([&](auto done) {
+             Leader("quiet")->Produce(BatchAt(0).Build(), Acks::kAll,
+                                      cluster_.clock().Mono() + Millis(30'000), done);
+           })
+        .status();
+  };
+  produce().IgnoreError();
+  EXPECT_THAT(produce(), FailsWith(Errc::kStorage));
+  Heal();
+  AwaitLocalStart(8);
+  EXPECT_THAT(produce(), IsOk());
+}
+
 TEST_F(TieredFailuresTest, NoTransactionBeginsOnAVeryLowDisk) {
   Start();
   WriteInTransaction(BatchAt(0));

@@ -69,5 +69,14 @@ TEST_F(LogOffsetsTest, ACopiedLogIsVisibleOnceItsEndIsCommitted) {
   EXPECT_EQ(offsets_.high_watermark(), Offset(30));
 }
 
+TEST_F(LogOffsetsTest, ACopyOfAShorterHistoryLowersTheHighWatermark) {
+  offsets_.OnAppended({Record(1, 0), Record(2, 1)});
+  offsets_.OnCommitted(LogIndex(2));
+  offsets_.Replace(LogIndex(40), Offset(1));
+  offsets_.OnCommitted(LogIndex(40));
+  EXPECT_EQ(offsets_.high_watermark(), Offset(1));
+  EXPECT_EQ(offsets_.high_watermark_index(), LogIndex(40));
+}
+
 }  // namespace
 }  // namespace garam

@@ -98,6 +98,7 @@ TEST(TierDecisionsTest, AnObjectWithAPartOfALocalSegmentAddsNoBytes) {
   for (const SegmentInfo& each :
        RemoteOnlySegments(state, std::vector{RemoteTen(0), part}, LocalTens(1, 2))) {
     bytes += each.size_bytes;
+    EXPECT_LE(each.next_offset, Offset(10));
   }
   EXPECT_EQ(bytes, 100);
 }

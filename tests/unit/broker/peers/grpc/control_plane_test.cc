@@ -282,14 +282,14 @@ TEST(ControlPlaneTest, AStreamThatIsStuckOneWayIsReplacedByDiallingAnew) {
   one.plane->SendHeartbeat(NodeId(2), {.unheard = 7,
                                        .condition = condition,
                                        .has_slow_writes = true,
-                                       .tiering = {DiskLevel::kVeryLow, true}});
+                                       .tiering = {DiskLevel::kVeryLow, true, true}});
   EXPECT_TRUE(two.core.WaitUntil([&] { return two.core.heartbeats[NodeId(1)] > 0; }));
   two.core.Look<void>([&] {
     EXPECT_EQ(two.core.heartbeats[NodeId(1)], 1);
     EXPECT_EQ(two.core.last_heartbeat.unheard, 7U);
     EXPECT_EQ(two.core.last_heartbeat.condition, condition);
     EXPECT_TRUE(two.core.last_heartbeat.has_slow_writes);
-    EXPECT_EQ(two.core.last_heartbeat.tiering, (TieringCondition{DiskLevel::kVeryLow, true}));
+    EXPECT_EQ(two.core.last_heartbeat.tiering, (TieringCondition{DiskLevel::kVeryLow, true, true}));
   });
 }
 
