@@ -21,11 +21,11 @@ def value_of(number):
     return f"{number}:".encode().ljust(RECORD_BYTES, b".")
 
 
-def write(cluster, topic, numbers, partition=0, timestamp_of=lambda number: 0):
+def write(cluster, topic, numbers, partition=0, timestamp_of=lambda number: 0, bootstrap=None):
     """Writes one batch for each number. A timestamp of 0 is the current time."""
     failures = []
-    producer = confluent_kafka.Producer({"bootstrap.servers": cluster.bootstrap(), "enable.idempotence": True,
-                                         "batch.num.messages": 1})
+    producer = confluent_kafka.Producer({"bootstrap.servers": bootstrap or cluster.bootstrap(),
+                                         "enable.idempotence": True, "batch.num.messages": 1})
     for number in numbers:
         producer.produce(topic, value_of(number), partition=partition, timestamp=timestamp_of(number),
                          on_delivery=lambda error, _: error and failures.append(error))

@@ -157,9 +157,10 @@ def test_a_follower_with_a_full_disk_deletes_its_segments_once_they_are_remote(m
     cluster.start().create_topic(TOPIC, 1, configs=TIERED)
     store.stop()
     tiering.write(cluster, TOPIC, range(400))
-    follower = cluster[cluster.leader(TOPIC).node % 3 + 1]
+    leader = cluster.leader(TOPIC)
+    follower = cluster[leader.node % 3 + 1]
     follower.signal(signal.SIGSTOP)  # Producers would pause for a replica in the ISR.
-    tiering.write(cluster, TOPIC, range(400, 500))
+    tiering.write(cluster, TOPIC, range(400, 500), bootstrap=f"{HOST}:{leader.port}")
     with little_space(follower, 3):
         follower.signal(signal.SIGCONT)
         await_line(follower, "the replica rejects writes")
