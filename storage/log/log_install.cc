@@ -23,6 +23,7 @@ Manifest Log::MakeManifest() const {
     // DeleteRecords may have passed the sealed segments. The follower gets that entry later.
     manifest.tier = *tier_;
     manifest.tier->LimitOffsets(manifest.next.base_offset);
+    manifest.tier->epochs.TruncateFrom(manifest.next.base_index);
   }
   manifest.terms = *terms_;
   manifest.terms.TruncateFrom(manifest.next.base_index);

@@ -54,7 +54,10 @@ void SegmentUploader::RollIfDue() {
   const std::vector<SegmentInfo> local = context_.log().Segments();
   const std::optional<RetentionStep> step = DecideLocalRetention(local);
   const Millis age(context_.partition.shard.clock().WallMs() - local.back().created_ms);
-  if ((step && step->roll) || age >= context_.settings().roll_after) writer_.RollActiveSegment();
+  if ((step && step->roll) || age >= context_.settings().roll_after ||
+      local.back().base_offset < awaited_sealed_end_) {
+    writer_.RollActiveSegment();
+  }
 }
 
 void SegmentUploader::Observe() {
@@ -113,7 +116,9 @@ void SegmentUploader::Step() {
   if (next != nullptr && context_.now() < verify_at_ && Upload(*next)) return;
   if (const std::optional<RetentionStep> step = DecideLocalRetention(local)) {
     const Offset limit = AfterLocalDeletion(state, local, step->start).local_start;
-    if (limit > state.local_start) return Verify(limit);
+    const bool awaits_roll = local.back().base_offset < awaited_sealed_end_;
+    if (limit > state.local_start && !awaits_roll) return Verify(limit);
+    if (awaits_roll && disk_ != DiskLevel::kAmple) writer_.RollActiveSegment();
   }
   if (next == nullptr || !Upload(*next)) task_.OnIdle();
 }
@@ -196,6 +201,18 @@ void SegmentUploader::Verify(Offset limit) {
       });
 }
 
+// A new replica copies the sealed segments. If a recovery continued from that copy, an object that
+// depends on later offsets would not belong to the log, and nothing could upload it again.
+Offset SegmentUploader::LimitToSealedMarkers(const std::vector<RemoteSegment>& listed,
+                                             LocalSegments local, Offset limit) {
+  for (const RemoteSegment& segment : listed) {
+    if (segment.base >= limit || segment.history_end() <= local.back().base_offset) continue;
+    awaited_sealed_end_ = segment.history_end();
+    return segment.base;
+  }
+  return limit;
+}
+
 absl::Status SegmentUploader::DeleteVerified(const TierState& listed_state,
                                              const std::vector<RemoteSegment>& listed,
                                              Offset limit) {
@@ -204,6 +221,8 @@ absl::Status SegmentUploader::DeleteVerified(const TierState& listed_state,
     return absl::OkStatus();
   }
   const std::vector<SegmentInfo> local = context_.log().Segments();
+  limit = LimitToSealedMarkers(listed, local, limit);
+  if (limit <= state.local_start) return absl::OkStatus();
   const Offset covered = Mutated(Mutation::kLocalDeletionUnverified)
                              ? limit
                              : std::min(limit, CoveredUntil(listed, state.local_start));

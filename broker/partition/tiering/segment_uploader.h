@@ -32,6 +32,7 @@ class SegmentUploader {
   // are such segments and the disk of an in-sync replica is low
   // (docs/design/tiered-storage.md#low-disks).
   void Observe();
+  bool has_waiting_segments() const { return lag_segments_.value() > 0; }
 
  private:
   bool IsCopying() const;
@@ -44,6 +45,8 @@ class SegmentUploader {
   bool Upload(const storage::SegmentInfo& segment);
   void OnUploaded(const absl::StatusOr<storage::RemoteSegment>& segment);
   void Verify(Offset limit);
+  Offset LimitToSealedMarkers(const std::vector<storage::RemoteSegment>& listed,
+                              LocalSegments local, Offset limit);
   absl::Status DeleteVerified(const storage::TierState& listed_state,
                               const std::vector<storage::RemoteSegment>& listed, Offset limit);
 
@@ -53,7 +56,8 @@ class SegmentUploader {
   RemoteCleaner& cleaner_;
   DiskLevel disk_ = DiskLevel::kAmple;
   MonoTime verify_at_{};
-  Offset tried_end_;  // The end of the segment whose upload began last.
+  Offset awaited_sealed_end_;  // The next local deletion waits until the sealed segments reach it.
+  Offset tried_end_;           // The end of the segment whose upload began last.
   Offset log_end_at_first_try_;
   TierTask task_;
   GaugePart lag_bytes_;

@@ -23,7 +23,10 @@ TierLeader::TierLeader(const TierContext& context, const ProducerKeeper& produce
 
 void TierLeader::OnProgress() {
   if (state_ != context_.state()) return FollowState();
-  if (!poll_.set()) poll_.ArmNoLaterThan(context_.now() + kTierPollInterval);
+  if (poll_.set()) return;
+  poll_.ArmNoLaterThan(context_.now() + kTierPollInterval);
+  // A disk may have become low while the partition was idle.
+  if (uploader_) uploader_->Observe();
 }
 
 void TierLeader::FollowState() {
@@ -46,7 +49,8 @@ void TierLeader::StepAll(MonoTime when) {
   if (uploader_) {
     uploader_->StepAt(when);
     uploader_->Observe();
-    if (writer_.is_paused()) poll_.ArmNoLaterThan(context_.now() + kTierPollInterval);
+    if (writer_.is_paused() || uploader_->has_waiting_segments())
+      poll_.ArmNoLaterThan(context_.now() + kTierPollInterval);
   }
   const bool has_remote = mode() == Mode::kOn && oldest_ && state_->start < state_->end;
   size_bytes_.Set(has_remote ? state_->end_position - oldest_->position : 0);

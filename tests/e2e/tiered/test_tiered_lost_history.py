@@ -66,6 +66,8 @@ def test_records_that_an_unclean_election_has_lost_are_not_restored(cluster, sto
     cluster[2].start()
     two_replicas.wait_leader(cluster, "jobs", 2)
     store.upload(cluster, "new-1", "new-2")
+    cluster[1].start()
+    cluster.wait_whole("jobs")
     # The lost history has also enabled tiering again, which began a higher generation.
     (lost,) = store.having("lost-1")
     end, base, epoch, generation, rest = lost.name.split("-", 4)

@@ -14,6 +14,12 @@ class TieredFailuresTest : public TieredClusterTest {
            })
         .status();
   }
+  void CheckRetentionRarely() {
+    cluster_.adjust = [adjust = cluster_.adjust](BrokerConfig& config) {
+      adjust(config);
+      config.retention_check_every = Millis(300'000);
+    };
+  }
   void ExpectPause() {
     EXPECT_THAT(std::string(Produce().message()), ::testing::HasSubstr("wait for their upload"));
   }
@@ -235,13 +241,15 @@ TEST_F(TieredFailuresTest, ATransactionThatDelaysTheUploadsPausesOnlyYoungerTran
 }
 
 TEST_F(TieredFailuresTest, AVeryLowDiskAlsoPausesThePartitionsWithoutSealedSegments) {
+  CheckRetentionRarely();
   Start();
   ASSERT_TRUE(cluster_.CreateTopic("quiet", {{"remote.storage.enable", "true"}}));
   FailAll();
   Write(20);
-  PauseForDiskOf(Follower(), DiskLevel::kVeryLow);
+  RunFor(2000);
+  LeaveLittleSpace(Follower());
+  RunFor(2000);
   const auto produce = [this] {
-    RunFor(1000);
     return Await<absl::StatusOr<ProduceResult>>([&](auto done) {
              Leader("quiet")->Produce(BatchAt(0).Build(), Acks::kAll,
                                       cluster_.clock().Mono() + Millis(30'000), done);
@@ -252,6 +260,7 @@ TEST_F(TieredFailuresTest, AVeryLowDiskAlsoPausesThePartitionsWithoutSealedSegme
   EXPECT_THAT(produce(), FailsWith(Errc::kStorage));
   Heal();
   AwaitLocalStart(8);
+  RunFor(1000);
   EXPECT_THAT(produce(), IsOk());
 }
 
@@ -271,6 +280,22 @@ TEST_F(TieredFailuresTest, NoTransactionBeginsWhileProducersPauseForTheStore) {
   PauseForDiskOf(Follower());
   EXPECT_THAT(ProduceInTransaction(BatchAt(20), /*sequence=*/0, /*producer=*/7),
               FailsWith(Errc::kStorage));
+}
+
+TEST_F(TieredFailuresTest, ASegmentStaysLocalUntilTheMarkersOfItsTransactionsAreSealed) {
+  CheckRetentionRarely();
+  Start();
+  WriteInTransaction(BatchAt(0));
+  Write(20);
+  EndTransaction(TransactionResult::kCommit);
+  RunFor(3000);
+  ASSERT_FALSE(Segments().empty());
+  EXPECT_EQ(LocalStart(LeaderId()), 0);
+  // A low disk causes a roll at once.
+  LeaveLittleSpace(Follower());
+  RunFor(1000);
+  Write(1);
+  AwaitLocalStart(8);
 }
 
 TEST_F(TieredFailuresTest, AFailedReadIsAProblemForHalfAMinute) {
