@@ -25,7 +25,7 @@ struct SegmentChain {
   std::vector<OffsetRange> missing;  // In ascending order, and all below the last segment.
 };
 
-// Of the segments that have an offset from `start` on, it takes the one with the highest epoch.
+// Begins at `start`. If several segments have an offset, it takes the one with the highest epoch.
 SegmentChain ChainSegments(std::vector<storage::RemoteSegment> listed, Offset start);
 
 }  // namespace garam::backup
