@@ -33,9 +33,11 @@ json::array ToJson(const Configs& configs) {
 json::object ToJson(const Partition& partition) {
   json::array groups;
   for (const auto& [id, committed] : partition.groups) {
-    groups.push_back(json::object{{"id", Escaped(id)},
-                                  {"offset", committed.offset},
-                                  {"metadata", Escaped(committed.metadata)}});
+    json::object group{{"id", Escaped(id)},
+                       {"offset", committed.offset},
+                       {"metadata", Escaped(committed.metadata)}};
+    if (committed.leader_epoch > 0) group["leader_epoch"] = committed.leader_epoch;
+    groups.push_back(std::move(group));
   }
   json::array share_starts;
   for (const auto& [id, start] : partition.share_starts) {
@@ -168,8 +170,9 @@ Partition ReadPartition(FieldReader& read, const json::value& object) {
   partition.group_in_keys =
       static_cast<uint64_t>(read.OptionalNumber(object, "raft_group", INT64_MAX));
   for (const json::value& group : read.Items(object, "groups")) {
-    partition.groups[read.Text(group, "id")] = {read.Number(group, "offset", 0, INT64_MAX),
-                                                read.Text(group, "metadata")};
+    partition.groups[read.Text(group, "id")] = {
+        read.Number(group, "offset", 0, INT64_MAX), read.Text(group, "metadata"),
+        static_cast<int32_t>(read.OptionalNumber(group, "leader_epoch", INT32_MAX))};
   }
   for (const json::value& start : read.OptionalItems(object, "share_starts")) {
     partition.share_starts[read.Text(start, "id")] = read.Number(start, "offset", 0, INT64_MAX);

@@ -78,12 +78,10 @@ auto* FindByName(Topics& topics, const std::string& name) {
 
 using LeaderEpochs = std::map<client::TopicPartition, int32_t>;
 
-// Adds the partitions' leader epochs to `epochs`, unless it is null. Those of offline partitions
-// are added only `with_offline`.
+// Adds the partitions' leader epochs to `epochs`, unless it is null.
 absl::StatusOr<std::vector<Topic>> ListMatchingTopics(client::Client& client,
                                                       const TopicMatcher& matches,
-                                                      LeaderEpochs* epochs,
-                                                      bool with_offline = true) {
+                                                      LeaderEpochs* epochs) {
   kafka::MetadataRequest request;
   request.allow_auto_topic_creation = false;
   request.topics.reset();
@@ -106,8 +104,7 @@ absl::StatusOr<std::vector<Topic>> ListMatchingTopics(client::Client& client,
     size_t replicas = INT16_MAX;
     for (const auto& p : each.partitions) {
       replicas = std::min(replicas, p.replica_nodes.size());
-      if (epochs == nullptr || (p.leader_id < 0 && !with_offline)) continue;
-      (*epochs)[{topic.name, p.partition_index}] = p.leader_epoch;
+      if (epochs != nullptr) (*epochs)[{topic.name, p.partition_index}] = p.leader_epoch;
     }
     topic.replicas = std::max(static_cast<int32_t>(replicas), 1);
   }
@@ -127,8 +124,9 @@ absl::StatusOr<int64_t> OffsetInCurrentLog(client::Client& client, const LeaderE
   return lowered.ok() ? lowered : ErrorAbout(where.ToString(), lowered.status());
 }
 
+// Without `epochs`, the offsets keep the epochs of their commits instead of being lowered.
 absl::Status ReadOffsetsOfGroup(client::Client& client, const client::GroupListing& group,
-                                const LeaderEpochs& epochs, Meter& meter,
+                                const LeaderEpochs* epochs, Meter& meter,
                                 std::vector<Topic>& topics) {
   const bool is_share = group.type == "Share";
   const absl::StatusOr<client::CommittedOffsets> offsets =
@@ -143,8 +141,11 @@ absl::Status ReadOffsetsOfGroup(client::Client& client, const client::GroupListi
     if (is_share) {
       topic->share_groups.try_emplace(group.id);
       if (committed.offset >= 0) partition.share_starts[group.id] = committed.offset;
+    } else if (epochs == nullptr) {
+      partition.groups[group.id] = {committed.offset, committed.metadata,
+                                    std::max(committed.leader_epoch.value_or(0), 0)};
     } else {
-      ASSIGN_OR_RETURN(const int64_t offset, OffsetInCurrentLog(client, epochs, where, committed));
+      ASSIGN_OR_RETURN(const int64_t offset, OffsetInCurrentLog(client, *epochs, where, committed));
       if (offset < committed.offset) {
         meter.Warn(fmt::format(
             "group {} gets offset {} in {}, where the log was truncated after its commit", group.id,
@@ -158,7 +159,7 @@ absl::Status ReadOffsetsOfGroup(client::Client& client, const client::GroupListi
 
 absl::Status ReadGroupOffsets(client::Client& client,
                               const std::vector<client::GroupListing>& groups,
-                              const std::vector<Topic>& earlier, const LeaderEpochs& epochs,
+                              const std::vector<Topic>& earlier, const LeaderEpochs* epochs,
                               Meter& meter, std::vector<Topic>& topics) {
   std::map<std::string, std::string> unlisted_types;
   for (const std::string& id : GroupsOf(earlier)) unlisted_types[id] = "Consumer";
@@ -243,9 +244,10 @@ absl::Status Source::ReadAvailableGroupOffsets(std::vector<Topic>& topics) {
         skip_if_unavailable(groups.ok() ? "groups without a coordinator" : "all groups", cause));
     if (!groups.ok()) return absl::OkStatus();
   }
+  const LeaderEpochs none;
   for (const client::GroupListing& group : *groups) {
-    RETURN_IF_ERROR(skip_if_unavailable(
-        "one group", ReadOffsetsOfGroup(client_, group, /*epochs=*/{}, meter_, topics)));
+    RETURN_IF_ERROR(skip_if_unavailable("one group",
+                                        ReadOffsetsOfGroup(client_, group, &none, meter_, topics)));
   }
   return absl::OkStatus();
 }
@@ -277,11 +279,11 @@ absl::StatusOr<std::vector<Topic>> Source::DescribeWithGroups(const std::vector<
   const auto read = [&]() -> absl::Status {
     RETURN_IF_ERROR(ConfirmMetadata());
     LeaderEpochs epochs;
-    ASSIGN_OR_RETURN(with_groups,
-                     ListMatchingTopics(client_, matches_, &epochs, !keeps_offline_offsets_));
+    ASSIGN_OR_RETURN(with_groups, ListMatchingTopics(client_, matches_, &epochs));
     if (freshness_ == Freshness::kMayBeStale) return ReadAvailableGroupOffsets(with_groups);
     ASSIGN_OR_RETURN(const auto groups, ListEveryGroup());
-    return ReadGroupOffsets(client_, groups, earlier, epochs, meter_, with_groups);
+    return ReadGroupOffsets(client_, groups, earlier, keeps_commit_epochs_ ? nullptr : &epochs,
+                            meter_, with_groups);
   };
   RETURN_IF_ERROR(ReadFromCoordinators(read));
   // The offsets may depend on output in a topic or partition that was created in the meantime.

@@ -32,8 +32,9 @@ class Source {
   client::Client& client() { return client_; }
   // Whether the user has lacked the rights to check that a list of groups is complete.
   bool may_miss_groups() const { return may_miss_groups_; }
-  // A group's offset in an offline partition is then not checked for a truncation of the log.
-  void KeepOfflineOffsets() { keeps_offline_offsets_ = true; }
+  // Groups' offsets then keep their leader epochs, and are not lowered to a truncation of the log.
+  // That would need the partitions' leaders.
+  void KeepCommitEpochs() { keeps_commit_epochs_ = true; }
   // The offline partitions that ReadLogOffsets leaves unchanged. Empty with kCurrent.
   const std::set<client::TopicPartition>& skipped() const { return skipped_; }
 
@@ -69,7 +70,7 @@ class Source {
   const Freshness freshness_;
   bool may_describe_cluster_ = true;
   bool may_miss_groups_ = false;
-  bool keeps_offline_offsets_ = false;
+  bool keeps_commit_epochs_ = false;
   std::set<client::TopicPartition> skipped_;
 };
 

@@ -31,6 +31,7 @@ using Positions = std::vector<std::vector<Position>>;
 struct GroupOffset {
   int64_t offset = 0;
   std::string metadata{};
+  int32_t leader_epoch = 0;  // In a snapshot: the commit's, or 0 if it has none.
 
   friend bool operator==(const GroupOffset&, const GroupOffset&) = default;
 };

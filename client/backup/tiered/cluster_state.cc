@@ -74,7 +74,7 @@ absl::StatusOr<Manifest> ReadClusterState(client::Client& client, client::Networ
   Meter meter(network, 0, {[](const Progress&) {}, [](const std::string&) {}});
   const auto all = [](const std::string&) { return true; };
   Source source(client, all, meter);
-  source.KeepOfflineOffsets();
+  source.KeepCommitEpochs();
   ASSIGN_OR_RETURN(const kafka::MetadataResponse cluster, client.Cluster());
   Manifest manifest{cluster.cluster_id.value_or("")};
   ASSIGN_OR_RETURN(manifest.topics, source.DescribeWithGroups());

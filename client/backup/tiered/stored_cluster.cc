@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "client/backup/plan.h"
+#include "client/backup/tiered/lost_history.h"
 #include "client/backup/tiered/segment_reader.h"
 #include "client/backup/tiered/snapshots.h"
 #include "client/backup/tiered/store_listing.h"
@@ -60,34 +61,6 @@ void AddUnknownTopics(const std::map<Uuid, ListedTopic>& listed, const RestoreOp
                       .replicas = kReplicasOfUnknownTopic,
                       .configs = {{kTieringConfig, "true"}, {"retention.ms", "-1"}}});
   }
-}
-
-// An unclean election or a recovery after the snapshot may have replaced the end of the log. The
-// snapshot's offsets then apply only up to the first offset of the next epoch.
-void ForgetLostOffsets(const TermRows& epochs, Partition& partition) {
-  const std::vector<TermRow>& rows = epochs.rows();
-  const auto next =
-      std::ranges::upper_bound(rows, Term(partition.end.leader_epoch), {}, &TermRow::term);
-  if (partition.end.leader_epoch <= 0 || next == rows.end()) return;
-  const int64_t kept_end = next->first_offset.value();
-  const auto limit = [kept_end](int64_t& offset) { offset = std::min(offset, kept_end); };
-  limit(partition.start_offset);
-  limit(partition.end.offset);
-  limit(partition.uploaded_end);
-  for (auto& [group, committed] : partition.groups) limit(committed.offset);
-  for (auto& [group, start] : partition.share_starts) limit(start);
-}
-
-// Whether the snapshot of `topic` is later than the objects of `directory`, and does not have them.
-bool IsFromLostHistory(const Topic& topic, const storage::PartitionDirectory& directory,
-                       const std::optional<storage::StartMarker>& marker) {
-  if (directory.partition >= std::ssize(topic.partitions))
-    return directory.group < topic.next_group_in_keys;
-  const Partition& partition = topic.partitions[static_cast<size_t>(directory.partition)];
-  if (directory.group != partition.group_in_keys) return directory.group < partition.group_in_keys;
-  // A leader that has enabled tiering after the snapshot has at least the snapshot's epoch.
-  return marker && !HasTrueConfig(topic, kTieringConfig) &&
-         marker->term < Term(partition.end.leader_epoch);
 }
 
 class StoredTopicPlanner {

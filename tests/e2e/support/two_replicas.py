@@ -46,3 +46,11 @@ def wait_leader(cluster: Cluster, topic: str, leader: int) -> None:
     """Waits until every running broker reports `leader` as the leader."""
     eventually(lambda: all(cluster.leaders(topic, node=broker.node)[0] == leader
                            for broker in cluster.running()), what=f"{leader} leads {topic}")
+
+
+def keep_only(cluster, topic, node):
+    """Reassigns the partition to one of its replicas."""
+    with cluster[node].connect() as connection:
+        connection.call("AlterPartitionReassignments", 0, timeout_ms=5000,
+                        topics=[{"name": topic, "partitions": [{"partition_index": 0, "replicas": [node]}]}])
+    eventually(lambda: list(cluster.replicas(topic)[0]) == [node], 60, "the reassignment")

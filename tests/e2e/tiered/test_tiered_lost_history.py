@@ -87,6 +87,30 @@ def test_records_that_an_unclean_election_has_lost_are_not_restored(cluster, sto
     assert values_of(cluster, "empty") == []
 
 
+def test_a_group_offset_from_a_lost_history_is_lowered_although_the_partition_is_offline(cluster, store):
+    two_replicas.create(cluster, "jobs", [1, 2], unclean_leader_election_enable="true", **TIERED)
+    copies.commit(cluster, "workers", "jobs", 0)
+    cluster.wait_whole("__consumer_offsets")
+    store.upload(cluster, "kept")
+    cluster[2].kill()
+    store.upload(cluster, "lost-1", "lost-2", "lost-3")
+    end, _, epoch, _ = max(store.having("lost-3")).name.split("-", 3)
+    copies.commit(cluster, "workers", "jobs", int(end), leader_epoch=int(epoch))
+    cluster[1].kill()
+    cluster[2].start()
+    two_replicas.wait_leader(cluster, "jobs", 2)
+    values = [f"new-{number}" for number in range(5)]
+    store.upload(cluster, *values)
+    cluster[1].start()
+    cluster.wait_whole("jobs")
+    two_replicas.keep_only(cluster, "jobs", 2)
+    cluster[2].kill()
+    store.await_snapshot()
+    store.restore(cluster, "copy")
+    offset, _ = copies.committed(cluster, "workers", "copy")
+    assert [record[4].decode() for record in copies.read(cluster, "copy") if record[1] >= offset] == values
+
+
 def test_a_transaction_whose_commit_was_lost_stays_aborted_in_the_store(cluster, store):
     cluster.create_topic("jobs", 1, 3, TIERED)
     producer = copies.begin(cluster, "debit", "jobs")

@@ -250,10 +250,7 @@ def test_an_offline_partition_does_not_end_the_snapshots(make_cluster, s3):
     two_replicas.wait_leader(cluster, "jobs", 1)
     cluster[3].start()
     cluster.wait_ready()
-    with cluster[1].connect() as connection:
-        connection.call("AlterPartitionReassignments", 0, timeout_ms=5000,
-                        topics=[{"name": "jobs", "partitions": [{"partition_index": 0, "replicas": [1]}]}])
-    eventually(lambda: list(cluster.replicas("jobs")[0]) == [1], 60, "the reassignment")
+    two_replicas.keep_only(cluster, "jobs", 1)
     await_snapshot(s3.keys)
     cluster[1].kill()
     eventually(lambda: newest_snapshot(s3)["topics"][0].get("stale"), 120, "a snapshot with an offline partition", 0.2)

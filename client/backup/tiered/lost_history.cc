@@ -1,0 +1,57 @@
+#include "client/backup/tiered/lost_history.h"
+
+#include <algorithm>
+#include <iterator>
+#include <vector>
+
+#include "client/backup/plan.h"
+#include "client/requests/truncation.h"
+
+namespace garam::backup {
+namespace {
+
+// As client::LowerToTruncation, which needs the partition's leader.
+int64_t OffsetInStoredLog(const TermRows& epochs, const GroupOffset& committed) {
+  int32_t previous = committed.leader_epoch;
+  if (previous <= 0) return committed.offset;
+  for (const TermRow& row : epochs.rows()) {
+    if (client::MayBeTruncatedBetween(previous, row.term.value())) {
+      return std::min(committed.offset, row.first_offset.value());
+    }
+    previous = std::max(previous, row.term.value());
+  }
+  return committed.offset;
+}
+
+}  // namespace
+
+void ForgetLostOffsets(const TermRows& epochs, Partition& partition) {
+  for (auto& [group, committed] : partition.groups) {
+    committed.offset = OffsetInStoredLog(epochs, committed);
+  }
+  // If the snapshot precedes an election, it applies only up to the first offset of the next epoch.
+  const std::vector<TermRow>& rows = epochs.rows();
+  const auto next =
+      std::ranges::upper_bound(rows, Term(partition.end.leader_epoch), {}, &TermRow::term);
+  if (partition.end.leader_epoch <= 0 || next == rows.end()) return;
+  const int64_t kept_end = next->first_offset.value();
+  const auto limit = [kept_end](int64_t& offset) { offset = std::min(offset, kept_end); };
+  limit(partition.start_offset);
+  limit(partition.end.offset);
+  limit(partition.uploaded_end);
+  for (auto& [group, committed] : partition.groups) limit(committed.offset);
+  for (auto& [group, start] : partition.share_starts) limit(start);
+}
+
+bool IsFromLostHistory(const Topic& topic, const storage::PartitionDirectory& directory,
+                       const std::optional<storage::StartMarker>& marker) {
+  if (directory.partition >= std::ssize(topic.partitions))
+    return directory.group < topic.next_group_in_keys;
+  const Partition& partition = topic.partitions[static_cast<size_t>(directory.partition)];
+  if (directory.group != partition.group_in_keys) return directory.group < partition.group_in_keys;
+  // A leader that has enabled tiering after the snapshot has at least the snapshot's epoch.
+  return marker && !HasTrueConfig(topic, kTieringConfig) &&
+         marker->term < Term(partition.end.leader_epoch);
+}
+
+}  // namespace garam::backup

@@ -1,0 +1,22 @@
+// Compares a snapshot with a partition's start marker. Either can be from a history that an unclean
+// election or a recovery has replaced.
+//
+// Threads: any; pure.
+#pragma once
+
+#include <optional>
+
+#include "client/backup/topic.h"
+#include "common/types/term_rows.h"
+#include "storage/remote/object_keys.h"
+
+namespace garam::backup {
+
+// Lowers the snapshot's offsets to where the log with `epochs` differs from the one they refer to.
+void ForgetLostOffsets(const TermRows& epochs, Partition& partition);
+
+// Whether the snapshot of `topic` is later than the objects of `directory`, and does not have them.
+bool IsFromLostHistory(const Topic& topic, const storage::PartitionDirectory& directory,
+                       const std::optional<storage::StartMarker>& marker);
+
+}  // namespace garam::backup
