@@ -57,7 +57,7 @@ void CommitCheckpoint::Store() {
 
 bool CommitCheckpoint::Restore() {
   const storage::Log& log = context_.replica.log();
-  LogIndex commit = log.SealedBefore(log.last_index() + 1) - 1;
+  LogIndex commit = log.LastAppliedIndex();
   if (Fits(stored_)) commit = std::max(commit, stored_.index);
   if (Mutated(Mutation::kReadOnlyServesTail)) commit = log.last_index();
   return context_.replica.RestoreCommit(commit);

@@ -131,10 +131,10 @@ void Replica::Step(NodeId from, raft::Message message) {
   if (closed_ || installing_) return;  // As if it were lost: it is sent again.
   auto* const append = std::get_if<raft::Append>(&message);
   if (append != nullptr && Postpone(from, *append)) return;
-  // An unclean leader's log may differ within the sealed segments, which cannot be truncated. After
-  // a start, the core does not know that they are committed.
+  // An unclean leader's log may lack entries that cannot be truncated. After a start, the core does
+  // not know that they are committed.
   if (append != nullptr && raft::LossBetween(core_->last_term(), append->term)) {
-    RestoreCommit(log_->SealedBefore(log_->last_index() + 1) - 1);
+    RestoreCommit(log_->LastAppliedIndex());
   }
   core_->Step(from, std::move(message), shard_.now());
   ReportTail();

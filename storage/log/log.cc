@@ -316,15 +316,23 @@ absl::StatusOr<LogPoint> Log::Locate(LogIndex index) {
   return LogPoint{segment.header.base_index, at};
 }
 
-LogIndex Log::LastPermanentIndex() {
+LogIndex Log::LastAppliedIndex() const {
   const LogIndex sealed = SealedBefore(last_index() + 1) - 1;
-  if (start_offset_ <= segments_.front()->header.base_offset) return sealed;
+  // The state of a segment copy can be ahead of the entries.
+  const bool has_entry =
+      tier_ && tier_->index <= last_index() && terms_->TermAt(tier_->index) == tier_->term;
+  return has_entry ? std::max(sealed, tier_->index) : sealed;
+}
+
+LogIndex Log::LastPermanentIndex() {
+  const LogIndex applied = LastAppliedIndex();
+  if (start_offset_ <= segments_.front()->header.base_offset) return applied;
   const Segment& segment = *segments_[SegmentOfOffset(start_offset_ - 1)];
-  if (segment.sealed) return sealed;
+  if (segment.sealed) return applied;
   const absl::StatusOr<SegmentPoint> start =
       Walk(segment, segment.index->FindOffset(start_offset_ - 1),
            [this](const SegmentPoint& point) { return point.offset >= start_offset_; });
-  return start.ok() ? start->index - 1 : last_index();
+  return start.ok() ? std::max(applied, start->index - 1) : last_index();
 }
 
 absl::Status Log::Truncate(LogIndex from) {

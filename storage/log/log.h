@@ -163,7 +163,10 @@ class Log {
   std::vector<SealedSegment> SealedSegments() const;
   // The entry behind the last segment that has its footer and ends at or before `index`; 0: none.
   LogIndex SealedBefore(LogIndex index) const;
-  // The last entry that cannot be truncated: it is sealed, or has records below the log start
+  // The last entry that is sealed or carries the tier state. It is committed, and a replica that
+  // truncated it would keep its effects.
+  LogIndex LastAppliedIndex() const;
+  // The later of that entry and the last one with records below the log start
   // offset. Call it before the first write. It may wait for a short read.
   LogIndex LastPermanentIndex();
   // How far compaction has come. It is stored after the segments that Replace was given before.
