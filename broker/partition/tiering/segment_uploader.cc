@@ -28,14 +28,7 @@ SegmentUploader::SegmentUploader(const TierContext& context, const ProducerKeepe
       writer_(writer),
       cleaner_(cleaner),
       task_(context, context.stats->copy_errors, [this] { Step(); }),
-      lag_bytes_(context.stats->copy_lag_bytes),
-      lag_segments_(context.stats->copy_lag_segments),
-      backlog_(context.stats->backlogs) {}
-
-bool SegmentUploader::IsCopying() const {
-  const TopicConfig& config = *context_.partition.config;
-  return config.remote_storage && !config.remote_copy_disable;
-}
+      backlog_(context, writer) {}
 
 Offset SegmentUploader::StableEnd() const {
   return producers_.EndFor(
@@ -50,65 +43,25 @@ std::optional<RetentionStep> SegmentUploader::DecideLocalRetention(LocalSegments
 }
 
 void SegmentUploader::RollIfDue() {
-  if (!IsCopying()) return;
+  if (!context_.is_copying()) return;
   const std::vector<SegmentInfo> local = context_.log().Segments();
   const std::optional<RetentionStep> step = DecideLocalRetention(local);
   const Millis age(context_.partition.shard.clock().WallMs() - local.back().created_ms);
-  if ((step && step->roll) || age >= context_.settings().roll_after ||
-      local.back().base_offset < awaited_sealed_end_) {
+  if ((step && step->roll) || age >= context_.settings().roll_after || AwaitsRoll(local)) {
     writer_.RollActiveSegment();
   }
 }
 
-void SegmentUploader::Observe() {
-  const std::vector<SegmentInfo> local = context_.log().Segments();
-  int64_t bytes = 0;
-  int64_t count = 0;
-  for (const SegmentInfo& segment : local) {
-    if (!IsCopying() || !segment.sealed || segment.next_offset <= context_.state()->end) continue;
-    bytes += segment.size_bytes;
-    ++count;
-  }
-  lag_bytes_.Set(bytes);
-  lag_segments_.Set(count);
-  disk_ = LowestDiskInIsr();
-  const bool has_backlog = count > 0 && disk_ != DiskLevel::kAmple;
-  backlog_.Set(has_backlog ? 1 : 0);
-  // The active segments of the other partitions must not take the rest of the space.
-  const bool yields = disk_ == DiskLevel::kVeryLow && context_.remote->env().has_backlog();
-  writer_.SetPause(has_backlog || yields ? std::optional(DecidePause(local)) : std::nullopt);
-}
-
-DiskLevel SegmentUploader::LowestDiskInIsr() const {
-  DiskLevel lowest = DiskLevel::kAmple;
-  for (const auto& [node, level] : context_.remote->env().disk_levels()) {
-    if (node == context_.remote->env().self || context_.leadership.isr().Contains(node)) {
-      lowest = std::max(lowest, level);
-    }
-  }
-  return lowest;
-}
-
-// A replica with a full disk could not write the entries that commit uploads and free space. On a
-// very low disk, transactions that wait for each other time out instead.
-UploadPause SegmentUploader::DecidePause(LocalSegments local) const {
-  const bool is_blocked =
-      FindNextUpload(local) == nullptr && StableEnd() < context_.partition.offsets.high_watermark();
-  if (!is_blocked || disk_ == DiskLevel::kVeryLow) return UploadPause{};
-  return UploadPause{.blocked_at = StableEnd()};
-}
-
-// A disk that is nearly full overrides the copy lag.
+// A low disk overrides the copy lag.
 const SegmentInfo* SegmentUploader::FindNextUpload(LocalSegments local) const {
-  const TopicConfig without_lag{};
-  return NextUpload(local, *context_.state(), StableEnd(),
-                    disk_ != DiskLevel::kAmple ? without_lag : *context_.partition.config,
+  if (backlog_.has_low_disk()) return NextUploadable(local, *context_.state(), StableEnd());
+  return NextUpload(local, *context_.state(), StableEnd(), *context_.partition.config,
                     context_.partition.shard.clock().WallMs());
 }
 
 // The commit of a proposed state causes the next step.
 void SegmentUploader::Step() {
-  if (!IsCopying()) return task_.OnIdle();
+  if (!context_.is_copying()) return task_.OnIdle();
   if (!cleaner_.is_store_checked() || writer_.HasUncommittedStart()) return;
   const TierState& state = *context_.state();
   const std::vector<SegmentInfo> local = context_.log().Segments();
@@ -116,9 +69,8 @@ void SegmentUploader::Step() {
   if (next != nullptr && context_.now() < verify_at_ && Upload(*next)) return;
   if (const std::optional<RetentionStep> step = DecideLocalRetention(local)) {
     const Offset limit = AfterLocalDeletion(state, local, step->start).local_start;
-    const bool awaits_roll = local.back().base_offset < awaited_sealed_end_;
-    if (limit > state.local_start && !awaits_roll) return Verify(limit);
-    if (awaits_roll && disk_ != DiskLevel::kAmple) writer_.RollActiveSegment();
+    if (limit > state.local_start && !AwaitsRoll(local)) return Verify(limit);
+    if (AwaitsRoll(local) && backlog_.has_low_disk()) writer_.RollActiveSegment();
   }
   if (next == nullptr || !Upload(*next)) task_.OnIdle();
 }

@@ -14,6 +14,7 @@
 #include "broker/partition/tiering/remote_cleaner.h"
 #include "broker/partition/tiering/tier_context.h"
 #include "broker/partition/tiering/tier_decisions.h"
+#include "broker/partition/tiering/upload_backlog.h"
 
 namespace garam {
 
@@ -22,25 +23,21 @@ class SegmentUploader {
   // No upload begins until `cleaner` has checked the store.
   SegmentUploader(const TierContext& context, const ProducerKeeper& producers,
                   PartitionWriter& writer, RemoteCleaner& cleaner);
-  ~SegmentUploader() { writer_.SetPause(std::nullopt); }
 
   // Looks for work no later than `when`.
   void StepAt(MonoTime when) { task_.StepAt(when); }
   // Rolls the active segment if it is old or exceeds the local retention, so that it is uploaded.
   void RollIfDue();
-  // Sets the gauges of the segments that wait for their upload, and pauses the producers if there
-  // are such segments and the disk of an in-sync replica is low
-  // (docs/design/tiered-storage.md#low-disks).
-  void Observe();
-  bool has_waiting_segments() const { return lag_segments_.value() > 0; }
+  void ObserveBacklog() { backlog_.Observe(StableEnd()); }
+  const UploadBacklog& backlog() const { return backlog_; }
 
  private:
-  bool IsCopying() const;
   Offset StableEnd() const;
   std::optional<RetentionStep> DecideLocalRetention(LocalSegments local) const;
-  DiskLevel LowestDiskInIsr() const;
-  UploadPause DecidePause(LocalSegments local) const;
   const storage::SegmentInfo* FindNextUpload(LocalSegments local) const;
+  bool AwaitsRoll(LocalSegments local) const {
+    return local.back().base_offset < awaited_sealed_end_;
+  }
   void Step();
   bool Upload(const storage::SegmentInfo& segment);
   void OnUploaded(const absl::StatusOr<storage::RemoteSegment>& segment);
@@ -54,15 +51,12 @@ class SegmentUploader {
   const ProducerKeeper& producers_;
   PartitionWriter& writer_;
   RemoteCleaner& cleaner_;
-  DiskLevel disk_ = DiskLevel::kAmple;
   MonoTime verify_at_{};
   Offset awaited_sealed_end_;  // The next local deletion waits until the sealed segments reach it.
   Offset tried_end_;           // The end of the segment whose upload began last.
   Offset log_end_at_first_try_;
   TierTask task_;
-  GaugePart lag_bytes_;
-  GaugePart lag_segments_;
-  GaugePart backlog_;
+  UploadBacklog backlog_;
   Lifetime lifetime_;
 };
 

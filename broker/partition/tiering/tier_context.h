@@ -26,6 +26,9 @@ struct TierContext {
   // The committed state, or null.
   const storage::TierStatePtr& state() const { return log().tier(); }
   const TieringSettings& settings() const { return remote->settings(); }
+  bool is_copying() const {
+    return partition.config->remote_storage && !partition.config->remote_copy_disable;
+  }
   MonoTime now() const { return partition.shard.now(); }
   Executor& executor() const { return partition.shard.executor(); }
 

@@ -1,6 +1,7 @@
 #include "broker/partition/tiering/tier_decisions.h"
 
 #include <algorithm>
+#include <memory>
 #include <utility>
 
 #include "common/mutation.h"
@@ -49,20 +50,26 @@ TierState EnabledState(const TierState* previous, uint64_t store_id, Term term, 
   return state;
 }
 
+const SegmentInfo* NextUploadable(LocalSegments local, const TierState& state, Offset stable_end) {
+  const auto next = std::ranges::upper_bound(local, state.end, {}, &SegmentInfo::next_offset);
+  return next == local.end() || !next->sealed || next->next_offset > stable_end ? nullptr : &*next;
+}
+
 const SegmentInfo* NextUpload(LocalSegments local, const TierState& state, Offset stable_end,
                               const TopicConfig& config, int64_t now_ms) {
-  const auto next = std::ranges::upper_bound(local, state.end, {}, &SegmentInfo::next_offset);
-  if (next == local.end() || !next->sealed || next->next_offset > stable_end) return nullptr;
+  const SegmentInfo* const next = NextUploadable(local, state, stable_end);
+  if (next == nullptr) return nullptr;
   const RetentionLimits retention = LocalRetentionOf(config);
   const int64_t lag_ms = config.remote_copy_lag_ms < 0 ? retention.ms : config.remote_copy_lag_ms;
   const int64_t lag_bytes =
       config.remote_copy_lag_bytes < 0 ? retention.bytes : config.remote_copy_lag_bytes;
   int64_t later_bytes = 0;
-  for (auto later = next + 1; later != local.end(); ++later) later_bytes += later->size_bytes;
+  for (const SegmentInfo& later : std::span(next + 1, std::to_address(local.end())))
+    later_bytes += later.size_bytes;
   const int64_t age_ms = std::max<int64_t>(0, SaturatedSum(now_ms, -RetentionTimeOf(*next)));
   const bool is_due = (lag_ms >= 0 && age_ms >= lag_ms) ||
                       (lag_bytes >= 0 && later_bytes >= lag_bytes) || (lag_ms < 0 && lag_bytes < 0);
-  return is_due ? &*next : nullptr;
+  return is_due ? next : nullptr;
 }
 
 std::optional<TierState> AfterUpload(TierState state, const storage::RemoteSegment& segment,
@@ -132,8 +139,11 @@ std::vector<SegmentInfo> RemoteOnlySegments(const TierState& state,
   for (const storage::RemoteSegment& segment : listed) {
     if (segment.end > only_remote_end) break;
     if (segment.end <= next) continue;
-    add(segment.end, segment.end_position() - position, segment.time_ms);
-    position = segment.end_position();
+    // After an unclean election, an object can have these records and a different size.
+    const int64_t end_position =
+        std::max(position, std::min(segment.end_position(), local_position));
+    add(segment.end, end_position - position, segment.time_ms);
+    position = end_position;
   }
   if (next < only_remote_end) add(only_remote_end, local_position - position, state.remote_time_ms);
   return segments;

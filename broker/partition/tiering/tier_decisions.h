@@ -27,8 +27,12 @@ RetentionLimits LocalRetentionOf(const TopicConfig& config);
 storage::TierState EnabledState(const storage::TierState* previous, uint64_t store_id, Term term,
                                 Offset start);
 
-// The next segment to upload, or null. It ends at or below `stable_end`, so the outcome of each of
-// its transactions is known, and remote.copy.lag.ms or remote.copy.lag.bytes has passed.
+// The first segment that is not uploaded, if it is sealed and ends at or below `stable_end`, so
+// that the outcome of each of its transactions is known. Otherwise null.
+const storage::SegmentInfo* NextUploadable(LocalSegments local, const storage::TierState& state,
+                                           Offset stable_end);
+
+// That segment, if remote.copy.lag.ms or remote.copy.lag.bytes has passed. Otherwise null.
 const storage::SegmentInfo* NextUpload(LocalSegments local, const storage::TierState& state,
                                        Offset stable_end, const TopicConfig& config,
                                        int64_t now_ms);

@@ -26,7 +26,7 @@ void TierLeader::OnProgress() {
   if (poll_.set()) return;
   poll_.ArmNoLaterThan(context_.now() + kTierPollInterval);
   // A disk may have become low while the partition was idle.
-  if (uploader_) uploader_->Observe();
+  if (uploader_) uploader_->ObserveBacklog();
 }
 
 void TierLeader::FollowState() {
@@ -48,9 +48,8 @@ void TierLeader::StepAll(MonoTime when) {
   if (cleaner_) cleaner_->StepAt(when);
   if (uploader_) {
     uploader_->StepAt(when);
-    uploader_->Observe();
-    if (writer_.is_paused() || uploader_->has_waiting_segments())
-      poll_.ArmNoLaterThan(context_.now() + kTierPollInterval);
+    uploader_->ObserveBacklog();
+    if (uploader_->backlog().is_waiting()) poll_.ArmNoLaterThan(context_.now() + kTierPollInterval);
   }
   const bool has_remote = mode() == Mode::kOn && oldest_ && state_->start < state_->end;
   size_bytes_.Set(has_remote ? state_->end_position - oldest_->position : 0);

@@ -88,7 +88,19 @@ TEST(TierDecisionsTest, LocalSegmentsAreDeletedWholeAndOnlyOnceUploaded) {
   EXPECT_EQ(CoveredUntil({RemoteTen(1), RemoteTen(2), RemoteTen(4)}, Offset(15)), Offset(30));
 }
 
-// A partial listing may delete less than the whole log would, but never more.
+TEST(TierDecisionsTest, ALargerObjectOfALostHistoryAddsNoBytes) {
+  RemoteSegment other = RemoteTen(1);
+  other.end = Offset(13);
+  other.segment_bytes = 900;
+  int64_t bytes = 0;
+  for (const SegmentInfo& each : RemoteOnlySegments(
+           TensState(30, 30), std::vector{RemoteTen(0), other, RemoteTen(1), RemoteTen(2)},
+           LocalTens(3, 3))) {
+    bytes += each.size_bytes;
+  }
+  EXPECT_EQ(bytes, 300);
+}
+
 TEST(TierDecisionsTest, AnObjectWithAPartOfALocalSegmentAddsNoBytes) {
   RemoteSegment part = RemoteTen(1);
   part.end = Offset(17);
@@ -103,6 +115,7 @@ TEST(TierDecisionsTest, AnObjectWithAPartOfALocalSegmentAddsNoBytes) {
   EXPECT_EQ(bytes, 100);
 }
 
+// A partial listing may delete less than the whole log would, but never more.
 TEST(TierDecisionsTest, TheRetentionEqualsThatOfALocalLog) {
   const std::vector<SegmentInfo> local = LocalTens(5, 8);
   const std::vector<RemoteSegment> all = {RemoteTen(0), RemoteTen(1), RemoteTen(2), RemoteTen(3),
