@@ -8,6 +8,7 @@
 #include <cstddef>
 
 #include "common/clock.h"
+#include "common/shared_instant.h"
 
 namespace garam {
 
@@ -28,7 +29,7 @@ void TrimHeapPeriodically(Executor& loop, BlockingPool& pool) {
       MallocExtension::instance()->ReleaseToSystem(bytes);
     });
   }
-  loop.PostAt(MonoTime::clock::now() + kHeapTrimInterval,
+  loop.PostAt(SharedInstant(MonoTime::clock::now(), kHeapTrimInterval),
               [&loop, &pool] { TrimHeapPeriodically(loop, pool); });
 }
 

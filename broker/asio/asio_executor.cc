@@ -173,14 +173,16 @@ void ShardLoop::Arm() {
   armed_for_ = *first;
   timer_.expires_at(*first);  // Cancels the wait for the later deadline.
   timer_.async_wait([this](const boost::system::error_code& error) {
-    if (error) return;
-    armed_ = false;
-    FireDue();
+    if (!error) FireDue();
   });
 }
 
+// The timers that the tasks add share one system call.
 void ShardLoop::FireDue() {
+  armed_ = true;
+  armed_for_ = MonoTime::min();
   timers_.RunDue(MonoTime::clock::now(), timers_.newest());
+  armed_ = false;
   Arm();
 }
 

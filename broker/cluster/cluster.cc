@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "common/logging.h"
+#include "common/shared_instant.h"
 #include "common/status.h"
 #include "coordinator/metadata/controller/recovery.h"
 #include "coordinator/metadata/image/cluster_level.h"
@@ -292,9 +293,10 @@ void Cluster::RunPeriodicChecks() {
     leader_tracker_.LogOutages();
     leader_tracker_.LogReadOnly(available_nodes());
   }
-  env_.executor.PostAt(env_.clock.Mono() + kPeriodicChecksInterval, lifetime_.Guard([this] {
-    if (!stopping_) RunPeriodicChecks();
-  }));
+  env_.executor.PostAt(SharedInstant(env_.clock.Mono(), kPeriodicChecksInterval),
+                       lifetime_.Guard([this] {
+                         if (!stopping_) RunPeriodicChecks();
+                       }));
 }
 
 void Cluster::RequestUncleanElections(const std::vector<RaftGroupId>& groups) {

@@ -5,6 +5,7 @@
 
 #include "broker/replica/shard.h"
 #include "common/mutation.h"
+#include "common/shared_instant.h"
 
 namespace garam {
 namespace {
@@ -35,8 +36,7 @@ void CommitCheckpoint::Open(const std::optional<CommitPoint>& stored) {
 // All partitions of a shard use the same instants, so that they share one write.
 void CommitCheckpoint::OnCommitted() {
   if (alarm_.set() || context_.offsets.high_watermark() <= stored_.high_watermark) return;
-  const MonoTime now = context_.shard.now();
-  alarm_.ArmNoLaterThan(now - now.time_since_epoch() % kCheckpointInterval + kCheckpointInterval);
+  alarm_.ArmNoLaterThan(RoundDown(context_.shard.now() + kCheckpointInterval, kCheckpointInterval));
 }
 
 // A point is stored only if its entry survives a power loss. Under constant load the synced end of

@@ -3,6 +3,7 @@
 
 #include "broker/share/delivery_window.h"
 #include "common/mutation.h"
+#include "common/shared_instant.h"
 
 namespace garam {
 
@@ -37,7 +38,7 @@ void DeliveryWindow::UseSettings(const ShareSettings& settings) {
 // The delays with the same result end together, so neighbours among them can be one range.
 MonoTime DeliveryWindow::RoundUpDueTime(MonoTime due_at) const {
   const auto step = std::clamp<Duration>(backoff_.initial / 100, Millis(1), Millis(1000));
-  return due_at - due_at.time_since_epoch() % step + step;
+  return RoundDown(due_at + step, step);
 }
 
 std::optional<MonoTime> DeliveryWindow::next_delay_end() const {

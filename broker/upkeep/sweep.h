@@ -42,10 +42,8 @@ class Sweep {
   // The first open partition whose ID is at least `group`, or null.
   PartitionPtr PartitionFrom(RaftGroupId group) const { return env_.partitions.FindFrom(group); }
 
-  // Schedules the next step for `when`, unless a step is already scheduled.
-  void StepAt(MonoTime when) {
-    if (!next_.set()) next_.ArmNoLaterThan(when);
-  }
+  // Schedules the next step for about `when`, unless a step is already scheduled.
+  void StepAt(MonoTime when);
 
   // The same once the broker's budget allows `bytes` of background work.
   void StepAfterWork(BackgroundWork work, size_t bytes, MonoTime when) {

@@ -9,6 +9,7 @@
 #include "broker/peers/same_cluster.h"
 #include "common/logging.h"
 #include "common/mutation.h"
+#include "common/shared_instant.h"
 #include "common/status.h"
 
 namespace garam {
@@ -313,7 +314,8 @@ void NodeManager::Beat() {
     if (lacks_port || is_searched || Questioned(node)) Probe(node);
   }
   TakeLivenessNews();
-  beat_timer_ = options_.executor.PostAt(options_.clock.Mono() + options_.timing.heartbeat,
+  const Duration period = options_.timing.heartbeat;
+  beat_timer_ = options_.executor.PostAt(RoundDown(options_.clock.Mono() + period, period),
                                          lifetime_.Guard([this] { Beat(); }));
 }
 
