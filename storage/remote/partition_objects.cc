@@ -44,14 +44,14 @@ absl::Status PartitionObjects::ForEachSegment(Offset offset, size_t page_keys, V
   }
 }
 
-absl::StatusOr<std::vector<RemoteSegment>> PartitionObjects::ListSegments(const TierState& state,
-                                                                          Offset offset,
-                                                                          size_t page_keys) const {
+absl::StatusOr<std::vector<RemoteSegment>> PartitionObjects::ListSegments(
+    const TierState& state, Offset offset, size_t page_keys, const TermRows* later_epochs) const {
   std::vector<RemoteSegment> segments;
   bool has_offset = false;
   RETURN_IF_ERROR(ForEachSegment(
       offset, page_keys, [&](const RemoteSegment& segment, int64_t size, bool is_page_end) {
-        if (size == segment.object_bytes() && BelongsTo(segment, state)) {
+        if (size == segment.object_bytes() && BelongsTo(segment, state) &&
+            (later_epochs == nullptr || IsOfHistory(segment, *later_epochs))) {
           segments.push_back(segment);
           has_offset |= segment.base <= offset;
         }

@@ -40,9 +40,10 @@ class PartitionObjects {
   using Visit = absl::FunctionRef<bool(const RemoteSegment&, int64_t size, bool is_page_end)>;
   absl::Status ForEachSegment(Offset offset, size_t page_keys, Visit visit) const;
   // About one page of the segments of `state` that end above `offset`. It omits an object whose
-  // size is wrong.
-  absl::StatusOr<std::vector<RemoteSegment>> ListSegments(const TierState& state, Offset offset,
-                                                          size_t page_keys) const;
+  // size is wrong, or that is not of the history with `later_epochs`, unless those are null.
+  absl::StatusOr<std::vector<RemoteSegment>> ListSegments(
+      const TierState& state, Offset offset, size_t page_keys,
+      const TermRows* later_epochs = nullptr) const;
   absl::StatusOr<std::vector<StartMarker>> ListMarkers() const;
 
   absl::StatusOr<Trailer> GetTrailer(const RemoteSegment& segment) const;

@@ -114,13 +114,10 @@ absl::Status RemoteCleaner::OnSurveyed(const std::vector<StartMarker>& markers) 
 void RemoteCleaner::Publish() {
   const StartMarker marker{context_.partition.replica.core().term(), context_.state()->generation,
                            context_.state()->start};
-  TermRows epochs = context_.partition.Epochs();
-  // An only replica leads before its log has an entry of the term.
-  epochs.Append(marker.term, context_.log().last_index() + 1, context_.log().next_offset());
   task_.Begin();
   context_.Run(
       RemoteStorage::Lane::kRead, lifetime_,
-      [marker, epochs = std::move(epochs)](const PartitionObjects& objects) {
+      [marker, epochs = context_.LeaderEpochs()](const PartitionObjects& objects) {
         storage::BytesBody body(
             Bytes::Take(storage::EncodeMarkerContents(EpochsFrom(marker.start, epochs))));
         RETURN_IF_ERROR(objects.Put(NameOf(marker), body));

@@ -132,17 +132,20 @@ void SegmentUploader::OnUploaded(const absl::StatusOr<RemoteSegment>& segment) {
   task_.End(status, "upload a segment");
 }
 
+// The state's epochs can end before an unclean election, and then admit objects of the lost
+// history.
 void SegmentUploader::Verify(Offset limit) {
   task_.Begin();
   const storage::TierStatePtr state = context_.state();
   context_.Run(
       RemoteStorage::Lane::kWrite, lifetime_,
-      [state, keys = context_.settings().page_keys, image = context_.remote->env().image()](
+      [state, epochs = context_.LeaderEpochs(), keys = context_.settings().page_keys,
+       image = context_.remote->env().image()](
           const storage::PartitionObjects& objects) -> absl::StatusOr<std::vector<RemoteSegment>> {
         // A volume or a bucket can be replaced during a term.
         RETURN_IF_ERROR(storage::CheckIdentity(objects.store(), image->remote_store_id(),
                                                image->remote_store_claimant()));
-        return objects.ListSegments(*state, state->local_start, keys);
+        return objects.ListSegments(*state, state->local_start, keys, &epochs);
       },
       [this, state, limit](const absl::StatusOr<std::vector<RemoteSegment>>& listed) {
         if (!listed.ok()) cleaner_.SurveyAgain();

@@ -32,6 +32,14 @@ struct TierContext {
   MonoTime now() const { return partition.shard.now(); }
   Executor& executor() const { return partition.shard.executor(); }
 
+  // The epochs of all records, and the leader's. An only replica leads before its log has an entry
+  // of the term.
+  TermRows LeaderEpochs() const {
+    TermRows epochs = partition.Epochs();
+    epochs.Append(partition.replica.core().term(), log().last_index() + 1, log().next_offset());
+    return epochs;
+  }
+
   // Runs `work(objects)` on a pool, and then `then(result)` on the shard, unless `owner` has ended.
   // The partition must have a state.
   template <class Work, class Then>

@@ -43,6 +43,10 @@ void ForgetLostOffsets(const TermRows& epochs, Partition& partition) {
   for (auto& [group, start] : partition.share_starts) limit(start);
 }
 
+bool PrecedesLoss(const storage::StartMarker& marker, const Partition& partition) {
+  return client::MayBeTruncatedBetween(marker.term.value(), partition.end.leader_epoch);
+}
+
 bool IsFromLostHistory(const Topic& topic, const storage::PartitionDirectory& directory,
                        const std::optional<storage::StartMarker>& marker) {
   if (directory.partition >= std::ssize(topic.partitions))

@@ -15,6 +15,9 @@ namespace garam::backup {
 // Lowers the snapshot's offsets to where the log with `epochs` differs from the one they refer to.
 void ForgetLostOffsets(const TermRows& epochs, Partition& partition);
 
+// Whether the log may have lost records between the marker's epoch and the snapshot.
+bool PrecedesLoss(const storage::StartMarker& marker, const Partition& partition);
+
 // Whether the snapshot of `topic` is later than the objects of `directory`, and does not have them.
 bool IsFromLostHistory(const Topic& topic, const storage::PartitionDirectory& directory,
                        const std::optional<storage::StartMarker>& marker);

@@ -152,6 +152,7 @@ class StoredTopicPlanner {
         std::ranges::max(listed.segments, {}, &storage::RemoteSegment::generation).generation;
     const Term epoch = std::ranges::max(listed.segments, {}, &storage::RemoteSegment::epoch).epoch;
     if (listed.marker && !listed.marker->Precedes(generation) && epoch <= listed.marker->term) {
+      CheckMarkerIsCurrent(topic, *listed.marker, stored);
       return listed.marker;
     }
     cluster_.faults.push_back(fmt::format(
@@ -159,6 +160,15 @@ class StoredTopicPlanner {
         stored.partition, store_.name(), stored.prefix, storage::kStartMarkerPrefix, generation));
     const Partition& partition = topic.partitions[static_cast<size_t>(stored.partition)];
     return storage::StartMarker{.generation = generation, .start = Offset(partition.start_offset)};
+  }
+
+  void CheckMarkerIsCurrent(const Topic& topic, const storage::StartMarker& marker,
+                            const StoredPartition& stored) {
+    if (!PrecedesLoss(marker, topic.partitions[static_cast<size_t>(stored.partition)])) return;
+    cluster_.faults.push_back(
+        fmt::format("{}-{}: no leader has written to the store since an unclean election or a "
+                    "recovery, so the objects may have records that the cluster had lost",
+                    topic.name, stored.partition));
   }
 
   // Nothing if the marker is damaged.

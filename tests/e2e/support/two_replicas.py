@@ -48,7 +48,7 @@ def wait_leader(cluster: Cluster, topic: str, leader: int) -> None:
                            for broker in cluster.running()), what=f"{leader} leads {topic}")
 
 
-def keep_only(cluster, topic, node):
+def keep_only(cluster: Cluster, topic: str, node: int) -> None:
     """Reassigns the partition to one of its replicas."""
     with cluster[node].connect() as connection:
         connection.call("AlterPartitionReassignments", 0, timeout_ms=5000,

@@ -37,11 +37,14 @@ def store(tmp_path):
     return Store(tmp_path / "store")
 
 
+def settings_of(store):
+    return {**copies.SETTINGS, "log.retention.check.interval.ms": 50, "garam.remote.snapshot.interval.ms": 200,
+            "remote.log.storage.system.enable": "true", "rsm.config.storage.root": store.root}
+
+
 @pytest.fixture
 def cluster(make_cluster, store):
-    return make_cluster(3, {**copies.SETTINGS, "garam.remote.roll.ms": 1, "log.retention.check.interval.ms": 50,
-                            "garam.remote.snapshot.interval.ms": 200, "remote.log.storage.system.enable": "true",
-                            "rsm.config.storage.root": store.root}).start()
+    return make_cluster(3, {**settings_of(store), "garam.remote.roll.ms": 1}).start()
 
 
 def values_of(cluster, topic):
@@ -109,6 +112,41 @@ def test_a_group_offset_from_a_lost_history_is_lowered_although_the_partition_is
     store.restore(cluster, "copy")
     offset, _ = copies.committed(cluster, "workers", "copy")
     assert [record[4].decode() for record in copies.read(cluster, "copy") if record[1] >= offset] == values
+
+
+def test_a_restore_is_refused_if_no_leader_has_reached_the_store_since_an_unclean_election(cluster, store):
+    two_replicas.create(cluster, "jobs", [1, 2], unclean_leader_election_enable="true", **TIERED)
+    store.upload(cluster, "kept")
+    cluster[2].kill()
+    store.upload(cluster, "lost")
+    cluster[1].kill()
+    cluster[2].start(**{"remote.log.storage.system.enable": "false"})
+    two_replicas.wait_leader(cluster, "jobs", 2)
+    cluster[1].start()
+    cluster.wait_whole("jobs")
+    two_replicas.keep_only(cluster, "jobs", 2)
+    store.await_snapshot()
+    assert "may have records that the cluster had lost" in store.restore(cluster, "copy", code=1)
+
+
+def test_an_object_that_depends_on_lost_offsets_does_not_delay_the_local_deletion(make_cluster, store):
+    cluster = make_cluster(3, settings_of(store)).start()
+    two_replicas.create(cluster, "jobs", [1, 2], unclean_leader_election_enable="true", segment_bytes="1048576",
+                        remote_copy_lag_ms="3600000", **TIERED)
+    producer = copies.begin(cluster, "debit", "jobs")
+    tiering.write(cluster, "jobs", range(12))
+    producer.commit_transaction(copies.SECONDS)
+    two_replicas.produce(cluster, "jobs", "kept")
+    cluster[2].kill()
+    copies.write(cluster, "jobs", 5000)
+    garam(cluster, "config", "set", "--topic", "jobs", "remote.copy.lag.ms=0")
+    eventually(lambda: store.having("debit"), what="the upload")
+    cluster[1].kill()
+    cluster[2].start()
+    two_replicas.wait_leader(cluster, "jobs", 2)
+    eventually(lambda: len(store.having("debit")) == 2, what="the second upload")
+    garam(cluster, "config", "set", "--topic", "jobs", "local.retention.ms=1")
+    tiering.await_local_start(cluster, "jobs", 10, seconds=20)
 
 
 def test_a_transaction_whose_commit_was_lost_stays_aborted_in_the_store(cluster, store):
