@@ -133,8 +133,11 @@ void Replica::Step(NodeId from, raft::Message message) {
   if (append != nullptr && Postpone(from, *append)) return;
   // An unclean leader's log may lack entries that cannot be truncated. After a start, the core does
   // not know that they are committed.
-  if (append != nullptr && raft::LossBetween(core_->last_term(), append->term)) {
-    RestoreCommit(log_->LastAppliedIndex());
+  if (append != nullptr && raft::LossBetween(core_->last_term(), append->term) &&
+      !knows_permanent_entries_) {
+    const LogIndex permanent = log_->LastPermanentIndex();
+    RestoreCommit(permanent);
+    knows_permanent_entries_ = core_->commit_index() >= permanent;
   }
   core_->Step(from, std::move(message), shard_.now());
   ReportTail();

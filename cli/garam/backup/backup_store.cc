@@ -135,9 +135,9 @@ absl::StatusOr<std::optional<backup::StoredCluster>> OpenIfTiered(
         id));
   }
   if (!cluster.faults.empty() && !options.allows_incomplete) {
-    return client::ErrorWithHint(
-        cluster.faults.front(),
-        "Put the objects back, leave their topics out with --topic, or add --allow-incomplete.");
+    return client::ErrorWithHint(cluster.faults.front(),
+                                 "Put missing or damaged objects back, leave their topics out with "
+                                 "--topic, or add --allow-incomplete.");
   }
   if (with_records) RETURN_IF_ERROR(CheckHasMatchingTopic(cluster, options));
   return std::optional(std::move(cluster));

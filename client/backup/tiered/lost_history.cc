@@ -11,10 +11,10 @@ namespace garam::backup {
 namespace {
 
 // As client::LowerToTruncation, which needs the partition's leader.
-int64_t OffsetInStoredLog(const TermRows& epochs, const GroupOffset& committed) {
+int64_t OffsetInStoredLog(const std::vector<TermRow>& rows, const GroupOffset& committed) {
   int32_t previous = committed.leader_epoch;
   if (previous <= 0) return committed.offset;
-  for (const TermRow& row : epochs.rows()) {
+  for (const TermRow& row : rows) {
     if (client::MayBeTruncatedBetween(previous, row.term.value())) {
       return std::min(committed.offset, row.first_offset.value());
     }
@@ -25,12 +25,14 @@ int64_t OffsetInStoredLog(const TermRows& epochs, const GroupOffset& committed) 
 
 }  // namespace
 
-void ForgetLostOffsets(const TermRows& epochs, Partition& partition) {
+void ForgetLostOffsets(const std::optional<TermRows>& epochs, Partition& partition) {
+  const TermRow of_snapshot{Term(partition.end.leader_epoch), LogIndex(),
+                            Offset(partition.start_offset)};
+  const std::vector<TermRow> rows = epochs ? epochs->rows() : std::vector{of_snapshot};
   for (auto& [group, committed] : partition.groups) {
-    committed.offset = OffsetInStoredLog(epochs, committed);
+    committed.offset = OffsetInStoredLog(rows, committed);
   }
   // If the snapshot precedes an election, it applies only up to the first offset of the next epoch.
-  const std::vector<TermRow>& rows = epochs.rows();
   const auto next =
       std::ranges::upper_bound(rows, Term(partition.end.leader_epoch), {}, &TermRow::term);
   if (partition.end.leader_epoch <= 0 || next == rows.end()) return;

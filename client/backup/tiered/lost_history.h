@@ -13,7 +13,8 @@
 namespace garam::backup {
 
 // Lowers the snapshot's offsets to where the log with `epochs` differs from the one they refer to.
-void ForgetLostOffsets(const TermRows& epochs, Partition& partition);
+// Without `epochs`, a group's offset from before a loss becomes the log start offset.
+void ForgetLostOffsets(const std::optional<TermRows>& epochs, Partition& partition);
 
 // Whether the log may have lost records between the marker's epoch and the snapshot.
 bool PrecedesLoss(const storage::StartMarker& marker, const Partition& partition);

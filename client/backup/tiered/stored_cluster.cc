@@ -124,7 +124,7 @@ class StoredTopicPlanner {
       ASSIGN_OR_RETURN(const std::optional<TermRows> epochs, marker == listed.marker
                                                                  ? ReadEpochs(topic, listed, stored)
                                                                  : std::optional<TermRows>());
-      if (epochs) ForgetLostOffsets(*epochs, partition);
+      ForgetLostOffsets(epochs, partition);
       std::vector<storage::RemoteSegment> own =
           SegmentsOfLog(topic, listed, *marker, epochs, stored);
       // The marker may lag, and disabling raises the log start offset without one.
@@ -147,12 +147,13 @@ class StoredTopicPlanner {
   // A leader stores a marker before its first segment, and before the first of a generation.
   std::optional<storage::StartMarker> MarkerOf(const Topic& topic, const ListedPartition& listed,
                                                const StoredPartition& stored) {
-    if (listed.segments.empty() || !HasTrueConfig(topic, kTieringConfig)) return listed.marker;
+    if (!HasTrueConfig(topic, kTieringConfig)) return listed.marker;
+    CheckMarkerIsCurrent(topic, listed, stored);
+    if (listed.segments.empty()) return listed.marker;
     const int64_t generation =
         std::ranges::max(listed.segments, {}, &storage::RemoteSegment::generation).generation;
     const Term epoch = std::ranges::max(listed.segments, {}, &storage::RemoteSegment::epoch).epoch;
     if (listed.marker && !listed.marker->Precedes(generation) && epoch <= listed.marker->term) {
-      CheckMarkerIsCurrent(topic, *listed.marker, stored);
       return listed.marker;
     }
     cluster_.faults.push_back(fmt::format(
@@ -162,9 +163,11 @@ class StoredTopicPlanner {
     return storage::StartMarker{.generation = generation, .start = Offset(partition.start_offset)};
   }
 
-  void CheckMarkerIsCurrent(const Topic& topic, const storage::StartMarker& marker,
+  void CheckMarkerIsCurrent(const Topic& topic, const ListedPartition& listed,
                             const StoredPartition& stored) {
-    if (!PrecedesLoss(marker, topic.partitions[static_cast<size_t>(stored.partition)])) return;
+    const Partition& partition = topic.partitions[static_cast<size_t>(stored.partition)];
+    if (!listed.marker || !PrecedesLoss(*listed.marker, partition)) return;
+    if (listed.segments.empty() && listed.marker->start.value() <= partition.start_offset) return;
     cluster_.faults.push_back(
         fmt::format("{}-{}: no leader has written to the store since an unclean election or a "
                     "recovery, so the objects may have records that the cluster had lost",

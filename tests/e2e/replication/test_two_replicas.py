@@ -8,7 +8,7 @@ import typing
 
 import pytest
 
-from support import garam_tools, kafka_tools, ledger
+from support import copies, garam_tools, kafka_tools, ledger
 from support.admin_client import alter
 from support.cluster import PATIENCE, Broker, Cluster, eventually
 from support.failover import terminate
@@ -173,6 +173,22 @@ def test_an_out_of_sync_replica_leads_only_with_unclean_elections(three: Cluster
     three[2].kill()
     wait_leader(three, "careless", 1)
     assert stored(three, "careless") == ["both have it", "2 has it"]
+
+
+def test_a_lost_deletion_hides_no_later_record(three: Cluster) -> None:
+    create(three, "trimmed", [1, 2], unclean_leader_election_enable="true")
+    three[2].kill()
+    copies.write(three, "trimmed", 20)
+    copies.delete_records(three, "trimmed", 8)
+    terminate(three[1])
+    three[2].start()
+    wait_leader(three, "trimmed", 2)
+    produce(three, "trimmed", "new")
+    three[1].start()
+    three.wait_whole("trimmed", 1)
+    three[2].kill()
+    wait_leader(three, "trimmed", 1)
+    assert stored(three, "trimmed") == ["new"]
 
 
 def test_unclean_elections_can_be_enabled_on_an_offline_partition(three: Cluster) -> None:

@@ -27,9 +27,9 @@ class Store:
     def await_snapshot(self):
         tiering.await_snapshot(lambda: map(str, self.root.glob("*/cluster/*-*")))
 
-    def restore(self, cluster, name, code=0, topic="jobs"):
+    def restore(self, cluster, name, *words, code=0, topic="jobs"):
         return garam(cluster, "restore", self.root, "--topic", topic, "--rename", f"{topic}={name}", "--replicas", 1,
-                     "--config", "remote.storage.enable=false", code=code)
+                     "--config", "remote.storage.enable=false", *words, code=code)
 
 
 @pytest.fixture
@@ -112,6 +112,11 @@ def test_a_group_offset_from_a_lost_history_is_lowered_although_the_partition_is
     store.restore(cluster, "copy")
     offset, _ = copies.committed(cluster, "workers", "copy")
     assert [record[4].decode() for record in copies.read(cluster, "copy") if record[1] >= offset] == values
+
+    for marker in store.root.glob("*/*/*/start-*"):
+        marker.write_text("damaged")
+    store.restore(cluster, "incomplete", "--allow-incomplete", code=1)
+    assert copies.committed(cluster, "workers", "incomplete")[0] <= offset
 
 
 def test_a_restore_is_refused_if_no_leader_has_reached_the_store_since_an_unclean_election(cluster, store):
