@@ -42,6 +42,7 @@ Core::Core(CoreOptions options, InitialState state, Random& random, MonoTime now
       commit_(std::clamp(state.commit, state.first_index - 1, state.last_index)),
       configurations_(std::move(state.configurations)) {
   if (configurations_.empty()) configurations_.push_back({});
+  log_status_.last_at_start = last_index();
   if (Mutated(Mutation::kDoubtIgnored)) options_.in_doubt = false;
   // Entries are written beside the hard state, not after it: a crash may keep an entry of a term
   // and lose the term. Nothing was promised in that term, for promises wait for both.
@@ -313,6 +314,7 @@ void Core::TruncateLog(LogIndex from) {
   GARAM_CHECK(from > commit_ && !is_leader(), "truncation from {}, commit index {}", from.value(),
               commit_.value());
   log_.TruncateFrom(from);
+  log_status_.last_at_start = std::min(log_status_.last_at_start, from - 1);
   while (configurations_.size() > 1 && configurations_.back().index >= from) {
     configurations_.pop_back();  // Pitfall 12.
   }

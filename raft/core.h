@@ -233,8 +233,8 @@ class Core {
   // Of a leader: it was elected only because elections may be unclean, and others may have had
   // more.
   bool elected_uncleanly() const { return is_leader() && leading().elected_uncleanly; }
-  // What is committed here is not in the leader's log: an unclean election has gone over it. This
-  // replica has to begin anew.
+  // The leader lacks an entry that is, or may have been, committed here. After such an unclean
+  // election or recovery, this replica must be rebuilt.
   bool diverged() const { return log_status_.diverged; }
   // As leader: the commit index that the node said last it knows; 0 when it has said nothing.
   LogIndex KnownCommit(NodeId node) const;
@@ -270,6 +270,7 @@ class Core {
   struct LogStatus {
     // The last term whose leader was seen with the same log as this one, all of it committed.
     Term settled_term;
+    LogIndex last_at_start;  // The last entry that remains of those with which the replica started.
     bool was_up_to_date = false;
     bool lacks_records = false;
     bool diverged = false;
@@ -415,7 +416,8 @@ class Core {
   bool Contradicts(const Append& message) const;
   bool AgreesAt(LogIndex prev_index, Term prev_term) const;
   bool TakeEntries(Append& message);
-  void DropAbandonedEntries(const Append& message);
+  std::optional<LogIndex> FirstAbandoned(const Append& message) const;
+  bool MayHaveApplied(LogIndex index, Term leader_term) const;
   static bool TooFarBehind(const Append& message, LogIndex hint);
   void Reject(NodeId to, const Append& message);
   void Acknowledge(bool always);

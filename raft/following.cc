@@ -46,7 +46,13 @@ void Core::StepAppend(NodeId from, Append message, MonoTime now) {
   }
   if (!AgreesAt(message.prev_index, message.prev_term)) return Reject(from, message);
   const LogIndex last = message.prev_index + static_cast<int64_t>(message.entries.size());
-  DropAbandonedEntries(message);
+  if (const std::optional<LogIndex> abandoned = FirstAbandoned(message)) {
+    if (MayHaveApplied(*abandoned, message.term)) {
+      log_status_.diverged = true;
+      return;
+    }
+    TruncateLog(*abandoned);
+  }
   const bool took = TakeEntries(message);
   // Pitfall 5.
   const LogIndex commit =
@@ -124,13 +130,27 @@ bool Core::AgreesAt(LogIndex prev_index, Term prev_term) const {
   return prev_index <= commit_ || log_.TermAt(prev_index) == prev_term;
 }
 
-// A leader without a no-op has no entry that would conflict with those of earlier terms beyond its
-// log end. They cannot be committed, or it would have them.
-void Core::DropAbandonedEntries(const Append& message) {
+// The first entry of this log that `message` shows the leader not to have.
+std::optional<LogIndex> Core::FirstAbandoned(const Append& message) const {
+  for (const LogEntry& entry : message.entries) {
+    if (entry.index > last_index()) break;
+    // Pitfall 7: at the first real conflict only.
+    if (entry.index > commit_ && log_.TermAt(entry.index) != entry.term) return entry.index;
+  }
+  // A leader without a no-op has no entry that would conflict with those of earlier terms beyond
+  // its log end. They cannot be committed, or it would have them.
   const LogIndex next = message.prev_index + 1;
   const bool at_leader_end = message.entries.empty() && message.prev_index == message.leader_last;
-  if (!at_leader_end || next <= commit_ || next > last_index()) return;
-  if (log_.TermAt(next) < message.term) TruncateLog(next);
+  if (!at_leader_end || next <= commit_ || next > last_index()) return std::nullopt;
+  return log_.TermAt(next) < message.term ? std::optional(next) : std::nullopt;
+}
+
+// Whether an entry that the leader lacks may have been committed before this replica's start. A
+// truncation would not undo its effects, such as a deletion or a compaction. The metadata has no
+// such effects beyond its snapshot.
+bool Core::MayHaveApplied(LogIndex index, Term leader_term) const {
+  return index <= log_status_.last_at_start && options_.group != kMetadataGroup &&
+         LossBetween(log_.terms().TermAt(index), leader_term);
 }
 
 // Appends what the log lacks; says whether there was any.
@@ -138,11 +158,7 @@ bool Core::TakeEntries(Append& message) {
   bool took = false;
   if (Mutated(Mutation::kBlindTruncate)) log_.TruncateFrom(message.prev_index + 1);
   for (LogEntry& entry : message.entries) {
-    if (entry.index <= commit_) continue;
-    if (entry.index <= last_index()) {
-      if (log_.TermAt(entry.index) == entry.term) continue;
-      TruncateLog(entry.index);  // Pitfall 7: at the first real conflict only.
-    }
+    if (entry.index <= std::max(commit_, last_index())) continue;
     AppendToLog(std::move(entry));
     took = true;
   }
@@ -201,6 +217,7 @@ void Core::Install(InitialState state, MonoTime now) {
   }
   if (log_.last_term() > term()) BecomeFollower(log_.last_term(), kNoNode, now);
   output_.copy_from.reset();
+  log_status_.last_at_start = LogIndex(0);
   this_term_.verified = last_index();  // It is committed: every leader to come has it.
   MoveCommit(last_index(), now);
   MaybeEndDoubt();

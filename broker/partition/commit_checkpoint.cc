@@ -35,7 +35,10 @@ void CommitCheckpoint::Open(const std::optional<CommitPoint>& stored) {
 
 // All partitions of a shard use the same instants, so that they share one write.
 void CommitCheckpoint::OnCommitted() {
-  if (alarm_.set() || context_.offsets.high_watermark() <= stored_.high_watermark) return;
+  if (alarm_.set()) return;
+  // The copy of an unclean leader's log can end below the stored point.
+  if (context_.offsets.high_watermark() < stored_.high_watermark && !Fits(stored_)) stored_ = {};
+  if (context_.offsets.high_watermark() <= stored_.high_watermark) return;
   alarm_.ArmNoLaterThan(RoundDown(context_.shard.now() + kCheckpointInterval, kCheckpointInterval));
 }
 
@@ -57,7 +60,7 @@ void CommitCheckpoint::Store() {
 
 bool CommitCheckpoint::Restore() {
   const storage::Log& log = context_.replica.log();
-  LogIndex commit = log.LastAppliedIndex();
+  LogIndex commit = log.SealedBefore(log.last_index() + 1) - 1;
   if (Fits(stored_)) commit = std::max(commit, stored_.index);
   if (Mutated(Mutation::kReadOnlyServesTail)) commit = log.last_index();
   return context_.replica.RestoreCommit(commit);

@@ -11,7 +11,6 @@
 #include "common/mutation.h"
 #include "common/records/record_batch.h"
 #include "common/status.h"
-#include "raft/limits.h"
 
 namespace garam {
 namespace {
@@ -131,14 +130,6 @@ void Replica::Step(NodeId from, raft::Message message) {
   if (closed_ || installing_) return;  // As if it were lost: it is sent again.
   auto* const append = std::get_if<raft::Append>(&message);
   if (append != nullptr && Postpone(from, *append)) return;
-  // An unclean leader's log may lack entries that cannot be truncated. After a start, the core does
-  // not know that they are committed.
-  if (append != nullptr && raft::LossBetween(core_->last_term(), append->term) &&
-      !knows_permanent_entries_) {
-    const LogIndex permanent = log_->LastPermanentIndex();
-    RestoreCommit(permanent);
-    knows_permanent_entries_ = core_->commit_index() >= permanent;
-  }
   core_->Step(from, std::move(message), shard_.now());
   ReportTail();
   if (core_->diverged() && !std::exchange(replaceable_, true)) {

@@ -227,7 +227,6 @@ class Replica final : public storage::LogObserver {
   bool failed_ = false;
   bool held_ = false;
   bool closed_ = false;
-  bool knows_permanent_entries_ = false;  // The commit index covers Log::LastPermanentIndex.
   bool replaceable_ = false;  // The owner knows that another replica is to take this one's place.
   bool installing_ = false;   // The log is being replaced: the core must not change it.
   std::shared_ptr<LogCopy> copy_;

@@ -143,7 +143,6 @@ void Log::Adopt(RecoveredLog found) {
   }
   committed_ = whole_from() - 1;  // Or it would not be gone.
   start_offset_ = std::max(found.start.value_or(Offset(0)), segments_.front()->header.base_offset);
-  opened_start_ = start_offset_;
 }
 
 // After RocksDB was lost, no state is known to be committed at first. The oldest one then gives a
@@ -286,7 +285,7 @@ void Log::BeginSegment(const SegmentHeader& header) {
 absl::StatusOr<SegmentPoint> Log::Walk(const Segment& segment, SegmentPoint at,
                                        absl::FunctionRef<bool(const SegmentPoint&)> reached) {
   // This is the only read on a shard that may wait for the disk. It covers one index interval, and
-  // runs only for a truncation, a recovery or an unclean election.
+  // runs only for a truncation or a recovery.
   if (reached(at)) return at;
   ASSIGN_OR_RETURN(std::shared_ptr<File> file, segment.file->Get());
   const SegmentView view = ViewOf(segment);
@@ -317,23 +316,15 @@ absl::StatusOr<LogPoint> Log::Locate(LogIndex index) {
   return LogPoint{segment.header.base_index, at};
 }
 
-LogIndex Log::LastAppliedIndex() const {
-  const LogIndex sealed = SealedBefore(last_index() + 1) - 1;
-  // The state of a segment copy can be ahead of the entries.
-  const bool has_entry =
-      tier_ && tier_->index <= last_index() && terms_->TermAt(tier_->index) == tier_->term;
-  return has_entry ? std::max(sealed, tier_->index) : sealed;
-}
-
 LogIndex Log::LastPermanentIndex() {
-  const LogIndex applied = LastAppliedIndex();
-  if (opened_start_ <= segments_.front()->header.base_offset) return applied;
-  const Segment& segment = *segments_[SegmentOfOffset(opened_start_ - 1)];
-  if (segment.sealed) return applied;
+  const LogIndex sealed = SealedBefore(last_index() + 1) - 1;
+  if (start_offset_ <= segments_.front()->header.base_offset) return sealed;
+  const Segment& segment = *segments_[SegmentOfOffset(start_offset_ - 1)];
+  if (segment.sealed) return sealed;
   const absl::StatusOr<SegmentPoint> start =
-      Walk(segment, segment.index->FindOffset(opened_start_ - 1),
-           [this](const SegmentPoint& point) { return point.offset >= opened_start_; });
-  return start.ok() ? std::max(applied, start->index - 1) : last_index();
+      Walk(segment, segment.index->FindOffset(start_offset_ - 1),
+           [this](const SegmentPoint& point) { return point.offset >= start_offset_; });
+  return start.ok() ? start->index - 1 : last_index();
 }
 
 absl::Status Log::Truncate(LogIndex from) {

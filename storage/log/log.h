@@ -163,11 +163,8 @@ class Log {
   std::vector<SealedSegment> SealedSegments() const;
   // The entry behind the last segment that has its footer and ends at or before `index`; 0: none.
   LogIndex SealedBefore(LogIndex index) const;
-  // The last entry that is sealed or carries the tier state. It is committed, and a replica that
-  // truncated it would keep its effects.
-  LogIndex LastAppliedIndex() const;
-  // The later of that entry and the last one with records below the start offset with which the log
-  // was opened. It may wait for a short read.
+  // The last entry that cannot be truncated: it is sealed, or has records below the log start
+  // offset. Call it before the first write. It may wait for a short read.
   LogIndex LastPermanentIndex();
   // How far compaction has come. It is stored after the segments that Replace was given before.
   const CleanPoint& clean_point() const { return clean_; }
@@ -293,7 +290,6 @@ class Log {
   LogIndex drop_before_;               // See DropBefore.
   std::optional<LogIndex> keep_from_;  // See KeepFrom.
   Offset start_offset_;                // The local one.
-  Offset opened_start_;  // Its value at the opening. The records below it are in the files.
   TierStatePtr tier_;
   LogIndex compacted_before_;  // See whole_from.
   CleanPoint clean_;

@@ -191,6 +191,33 @@ def test_a_lost_deletion_hides_no_later_record(three: Cluster) -> None:
     assert stored(three, "trimmed") == ["new"]
 
 
+def test_a_value_that_was_compacted_away_returns_if_the_later_commit_is_lost(make_cluster) -> None:
+    three = make_cluster(3, {**copies.SETTINGS, "log.cleaner.backoff.ms": 100}).start()
+    create(three, "table", [1, 2], unclean_leader_election_enable="true")
+    alter(three, "table", cleanup_policy="compact", segment_bytes="1048576", min_cleanable_dirty_ratio="0.01")
+    producer = copies.producer_of(three)
+    producer.produce("table", "old value", "key", 0)
+    copies.flush(producer)
+    transaction = copies.begin(three, "new value", "table", key="key")
+    for key in "abc":
+        producer.produce("table", bytes(600_000), key, 0)
+        copies.flush(producer)
+    three.wait_whole("__transaction_state")
+    three[2].kill()
+    transaction.commit_transaction(copies.SECONDS)
+
+    def has_old_value() -> bool:
+        return any(b"old value" in path.read_bytes() for path in three[1].data.glob("table-0.*/*.log"))
+
+    eventually(lambda: not has_old_value(), what="the compaction")
+    terminate(three[1])
+    three[2].start()
+    wait_leader(three, "table", 2)
+    three[1].start()
+    three.wait_whole("table", 1)
+    assert has_old_value()
+
+
 def test_unclean_elections_can_be_enabled_on_an_offline_partition(three: Cluster) -> None:
     create(three, "given-up", [1, 2])
     three[2].kill()

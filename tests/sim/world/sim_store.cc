@@ -4,8 +4,10 @@
 #include <array>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "common/crc32c.h"
+#include "storage/remote/object_keys.h"
 
 namespace garam::sim {
 namespace {
@@ -158,7 +160,11 @@ absl::Status SimStore::Put(const std::string& key, storage::ObjectBody& body) {
     ASSIGN_OR_RETURN(const Bytes piece, body.Piece(i));
     bytes += piece.view();
   }
-  const bool may_lose = bucket_.options_.has(Fault::kLostObjects) && !bucket_.is_healed_ &&
+  const Options& options = bucket_.options_;
+  // After the loss of a majority, a start marker can be the only record of a deletion.
+  const bool is_needed =
+      absl::StrContains(key, storage::kStartMarkerPrefix) && options.has_recoveries();
+  const bool may_lose = options.has(Fault::kLostObjects) && !bucket_.is_healed_ && !is_needed &&
                         !bytes.empty() && !bucket_.checksums_.contains(key);
   RETURN_IF_ERROR(Write(key, std::move(bytes)));
   if (may_lose && bucket_.world_.Chance(kLostObjectChance)) to_lose_ = key;

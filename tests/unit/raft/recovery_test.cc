@@ -187,6 +187,22 @@ TEST_F(RecoveredCoreTest, ALeaderThatLacksARestoredCommitMakesTheReplicaDiverge)
   EXPECT_EQ(core_->last_index(), LogIndex(10));
 }
 
+TEST_F(RecoveredCoreTest, OnlyALeaderWithoutALossTruncatesTheEntriesFromBeforeAStart) {
+  for (const int32_t step : {1, kUncleanTermStep, kLosslessRecoveryTermStep, kRecoveryTermStep}) {
+    for (const bool has_entry : {false, true}) {
+      Open(kOldTerm);
+      Append append = Probe(kOldTerm + step, 7, kOldTerm);
+      append.leader_last = LogIndex(has_entry ? 8 : 7);
+      if (has_entry)
+        append.entries.push_back({LogIndex(8), append.term, EntryKind::kRoll, Bytes()});
+      RepliesTo(append);
+      const bool is_lossy = step == kUncleanTermStep || step == kRecoveryTermStep;
+      EXPECT_EQ(core_->diverged(), is_lossy) << step;
+      EXPECT_EQ(core_->last_index(), is_lossy ? LogIndex(10) : append.leader_last) << step;
+    }
+  }
+}
+
 TEST_F(RecoveredCoreTest, ALaterTermBelowTheLogStartMakesTheReplicaDiverge) {
   Open(kOldTerm, /*first_index=*/8);
   EXPECT_EQ(RepliesTo(Probe(kNewTerm, 3, kNewTerm)), 0U);

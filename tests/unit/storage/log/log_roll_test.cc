@@ -272,22 +272,6 @@ TEST_F(LogRollTest, EntriesWithRecordsBelowTheLogStartArePermanent) {
   }
 }
 
-TEST_F(LogRollTest, TheEntryOfTheTierStateIsPermanent) {
-  Open();
-  Append("a", 3);
-  const TierState state{.term = Term(1), .index = LogIndex(2), .mode = TierState::Mode::kOn};
-  Write({Private(EntryKind::kSetLogStart, EncodeTierState(state))});
-  Settle();
-  EXPECT_LT(log_->LastAppliedIndex(), LogIndex(1));
-  Commit();
-  Append("b");
-  Settle();
-  Crash();
-  Open();
-  EXPECT_EQ(log_->LastAppliedIndex(), LogIndex(2));
-  EXPECT_EQ(log_->LastPermanentIndex(), LogIndex(2));
-}
-
 TEST_F(LogRollTest, APowerLossDoesNotLeaveTheLogStartAboveTheLogEnd) {
   options_.flush_messages = 1000;
   Open();
