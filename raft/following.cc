@@ -177,10 +177,10 @@ void Core::Reject(NodeId to, const Append& message) {
   reply.from = options_.incarnation;
   if (!IsHung(self())) reply.round = rounds_.heard;
   if (TooFarBehind(message, reply.hint_index)) {
-    // A copy would hide whether the recovery has discarded entries that are committed here. The
-    // metadata group's copy is a snapshot, which replaces everything.
+    // A copy would hide whether a recovery or an unclean election has discarded entries that are
+    // committed here. The metadata group's copy is a snapshot, which replaces everything.
     if (options_.group != kMetadataGroup && commit_ > LogIndex(0) &&
-        RecoveredBetween(last_term(), message.term)) {
+        (RecoveredBetween(last_term(), message.term) || LossBetween(last_term(), message.term))) {
       log_status_.diverged = true;
     } else {
       output_.copy_from = to;

@@ -87,7 +87,15 @@ absl::StatusOr<int64_t> LowerToTruncation(Client& client, const TopicPartition& 
   if (epoch <= 0) return offset;
   ASSIGN_OR_RETURN(const std::vector<int64_t> truncations,
                    FindTruncations(client, partition, epoch, current_epoch));
-  return truncations.empty() ? offset : std::min(offset, truncations.back());
+  if (truncations.empty()) return offset;
+  ASSIGN_OR_RETURN(const LogEpoch kept,
+                   FindLogEpoch(client, partition, epoch + kOrdinaryEpochStepMax));
+  if (kept.epoch <= 0 || !MayBeTruncatedBetween(kept.epoch, epoch))
+    return std::min(offset, truncations.back());
+  // A second loss has brought back the log from before `epoch`, which can differ anywhere in its
+  // last epoch.
+  ASSIGN_OR_RETURN(const LogEpoch before, FindLogEpoch(client, partition, kept.epoch - 1));
+  return std::min(offset, before.has_end() ? before.end : truncations.back());
 }
 
 }  // namespace garam::client

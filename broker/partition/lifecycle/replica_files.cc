@@ -15,12 +15,17 @@
 namespace garam {
 namespace {
 
-// Those beside the log's own.
-absl::Status RemoveRows(const storage::LogEnv& env, RaftGroupId group) {
+// The next synced write makes this durable.
+absl::Status RemoveDerivedRows(const storage::LogEnv& env, RaftGroupId group) {
   storage::KvBatch rows;
   rows.Delete(storage::KvFamily::kPartition, ProducerKeeper::RowKey(group));
   rows.Delete(storage::KvFamily::kPartition, CommitPoints::KeyOf(group));
-  RETURN_IF_ERROR(env.kv.Write(rows, /*sync=*/false));
+  return env.kv.Write(rows, /*sync=*/false);
+}
+
+// Those beside the log's own.
+absl::Status RemoveRows(const storage::LogEnv& env, RaftGroupId group) {
+  RETURN_IF_ERROR(RemoveDerivedRows(env, group));
   return storage::HardStateStore(env.kv).ClearUnflushed({group});
 }
 
@@ -35,6 +40,8 @@ absl::Status SetAside(const storage::LogEnv& env, RaftGroupId group, const std::
   // In this order: a log that begins anew without the row would vote as if it had lost nothing.
   storage::HardStateStore store(env.kv);
   RETURN_IF_ERROR(store.SaveUnflushed({group}, storage::kDamagedLog));
+  // After an unclean election, they describe entries that the next log will not have.
+  RETURN_IF_ERROR(RemoveDerivedRows(env, group));
   return storage::Log::SetAside(env.fs, env.kv, group, folder);
 }
 

@@ -12,13 +12,16 @@ namespace {
 
 // As client::LowerToTruncation, which needs the partition's leader.
 int64_t OffsetInStoredLog(const std::vector<TermRow>& rows, const GroupOffset& committed) {
-  int32_t previous = committed.leader_epoch;
-  if (previous <= 0) return committed.offset;
+  const int32_t epoch = committed.leader_epoch;
+  if (epoch <= 0) return committed.offset;
+  const TermRow* previous = nullptr;
   for (const TermRow& row : rows) {
-    if (client::MayBeTruncatedBetween(previous, row.term.value())) {
-      return std::min(committed.offset, row.first_offset.value());
+    const int32_t previous_epoch = previous == nullptr ? epoch : previous->term.value();
+    if (client::MayBeTruncatedBetween(std::max(previous_epoch, epoch), row.term.value())) {
+      const bool is_epoch_lost = client::MayBeTruncatedBetween(previous_epoch, epoch);
+      return std::min(committed.offset, (is_epoch_lost ? *previous : row).first_offset.value());
     }
-    previous = std::max(previous, row.term.value());
+    previous = &row;
   }
   return committed.offset;
 }

@@ -4,6 +4,7 @@ The program is the environment's GARAMD; `kafka` is Apache Kafka's own broker (k
 here sleeps for luck: `eventually` and `lasting` poll what the brokers themselves show, up to a deadline.
 Everything started is ended by `close`.
 """
+import contextlib
 import os
 import pathlib
 import re
@@ -152,6 +153,17 @@ class Cluster:
 
     def running(self):
         return [broker for broker in self.brokers.values() if broker.is_running()]
+
+    @contextlib.contextmanager
+    def paused(self, node):
+        """Stops a broker with SIGSTOP. Meanwhile the other methods do not contact it."""
+        broker = self.brokers.pop(node)
+        try:
+            broker.signal(signal.SIGSTOP)
+            yield
+        finally:
+            self.brokers = dict(sorted({**self.brokers, node: broker}.items()))
+            broker.signal(signal.SIGCONT)
 
     def bootstrap(self):
         return ",".join(f"{HOST}:{broker.port}" for broker in self.brokers.values())

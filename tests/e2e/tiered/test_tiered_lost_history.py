@@ -7,6 +7,7 @@ import pytest
 from support import copies, garam_tools, majority_loss, tiering, two_replicas
 from support.cluster import eventually
 from support.copies import garam
+from tools.cluster import wire
 
 TIERED = {"remote.storage.enable": "true", "file.delete.delay.ms": "0"}
 
@@ -117,6 +118,73 @@ def test_a_group_offset_from_a_lost_history_is_lowered_although_the_partition_is
         marker.write_text("damaged")
     store.restore(cluster, "incomplete", "--allow-incomplete", code=1)
     assert copies.committed(cluster, "workers", "incomplete")[0] <= offset
+
+
+def test_a_group_skips_no_record_if_a_second_election_brings_back_the_first_history(cluster, store):
+    two_replicas.create(cluster, "jobs", [1, 2], unclean_leader_election_enable="true", **TIERED)
+    copies.commit(cluster, "workers", "jobs", 0)
+    cluster.wait_whole("__consumer_offsets")
+    cluster[2].kill()
+    store.upload(cluster, "first-1", "first-2", "first-3")
+    cluster[1].kill()
+    cluster[2].start()
+    two_replicas.wait_leader(cluster, "jobs", 2)
+    store.upload(cluster, "second-1", "second-2")
+    end, _, epoch, _ = max(store.having("second-2")).name.split("-", 3)
+    copies.commit(cluster, "workers", "jobs", int(end), leader_epoch=int(epoch))
+    cluster[2].kill()
+    cluster[1].start()
+    two_replicas.wait_leader(cluster, "jobs", 1)
+    store.upload(cluster, "first-4")
+    cluster[2].start()
+    cluster.wait_whole("jobs")
+    store.await_snapshot()
+    store.restore(cluster, "copy")
+    garam(cluster, "cluster", "recover", "--yes")
+    first = min(record[1] for record in copies.read(cluster, "jobs") if record[4] == b"first-1")
+    for topic in "copy", "jobs":
+        assert copies.committed(cluster, "workers", topic)[0] <= first, topic
+
+
+def test_a_paused_leader_forgets_the_remote_records_of_its_lost_history(cluster, store):
+    two_replicas.create(cluster, "jobs", [1, 2], unclean_leader_election_enable="true", local_retention_bytes="1", **TIERED)
+    cluster[2].kill()
+    store.upload(cluster, "lost-1", "lost-2")
+    tiering.await_local_start(cluster, "jobs", 4)
+    assert values_of(cluster, "jobs") == ["lost-1", "lost-2"]
+    values = [f"new-{number}" for number in range(9)]
+    with cluster.paused(1):
+        cluster[2].start()
+        two_replicas.wait_leader(cluster, "jobs", 2)
+        store.upload(cluster, *values)
+        tiering.await_local_start(cluster, "jobs", 11)
+    cluster.wait_whole("jobs")
+    cluster[2].kill()
+    two_replicas.wait_leader(cluster, "jobs", 1)
+    assert values_of(cluster, "jobs") == values
+
+
+def test_a_rebuilt_replica_detects_a_retried_batch(cluster, store):
+    two_replicas.create(cluster, "jobs", [1, 2], unclean_leader_election_enable="true")
+    cluster[2].kill()
+    copies.write(cluster, "jobs", 100, batch_num_messages=1)
+    assert cluster[1].terminate() == 0
+    cluster[2].start()
+    two_replicas.wait_leader(cluster, "jobs", 2)
+    cluster[1].start()
+    cluster.wait_whole("jobs")
+    garam(cluster, "config", "set", "--topic", "jobs", "remote.storage.enable=true", "local.retention.bytes=1")
+    batch = wire.batch([b"once"], producer=(777, 0, 0))
+    with cluster.connect_leader("jobs") as connection:
+        assert connection.produce("jobs", 0, batch).error == wire.NONE
+    store.upload(cluster, "later")
+    eventually(lambda: not any(b"once" in path.read_bytes() for path in cluster[1].data.glob("jobs-0.*[0-9]/*.log")),
+               what="the local deletion on broker 1")
+    cluster[2].kill()
+    two_replicas.wait_leader(cluster, "jobs", 1)
+    with cluster[1].connect() as connection:
+        eventually(lambda: connection.produce("jobs", 0, batch).error == wire.NONE, what="the retry")
+    assert values_of(cluster, "jobs") == ["once", "later"]
 
 
 def test_a_restore_is_refused_if_no_leader_has_reached_the_store_since_an_unclean_election(cluster, store):

@@ -219,13 +219,15 @@ TEST_F(RecoveredCoreTest, AnEarlierOrEqualTermBelowTheLogStartAgrees) {
 
 TEST_F(RecoveredCoreTest, OnlyTheMetadataGroupCopiesALogThatItCannotCompare) {
   for (const RaftGroupId group : {kMetadataGroup, RaftGroupId(7)}) {
-    Open(kOldTerm, /*first_index=*/1, group);
-    core_->RestoreCommit(LogIndex(8), now_);
-    Append append = Probe(kNewTerm, 20, kNewTerm);
-    append.leader_first = LogIndex(21);
-    core_->Step(kPeer, append, now_);
-    EXPECT_EQ(core_->TakeReady().copy_from.has_value(), group == kMetadataGroup);
-    EXPECT_EQ(core_->diverged(), group != kMetadataGroup);
+    for (const Term term : {kNewTerm, kOldTerm + kUncleanTermStep}) {
+      Open(kOldTerm, /*first_index=*/1, group);
+      core_->RestoreCommit(LogIndex(8), now_);
+      Append append = Probe(term, 20, term);
+      append.leader_first = LogIndex(21);
+      core_->Step(kPeer, append, now_);
+      EXPECT_EQ(core_->TakeReady().copy_from.has_value(), group == kMetadataGroup);
+      EXPECT_EQ(core_->diverged(), group != kMetadataGroup);
+    }
   }
 }
 
