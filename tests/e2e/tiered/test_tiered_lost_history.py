@@ -241,6 +241,16 @@ def test_a_transaction_whose_commit_was_lost_stays_aborted_in_the_store(cluster,
     assert values_of(cluster, "copy") == ["after"]
 
 
+def test_local_segments_are_uploaded_again_if_a_recovery_loses_a_disabling(cluster, store):
+    cluster.create_topic("jobs", 1, 3, TIERED)
+    store.upload(cluster, "first", "second", "third")
+    assert cluster[1].terminate() == 0
+    garam(cluster, "config", "set", "--topic", "jobs", "remote.storage.enable=false", "remote.log.delete.on.disable=true")
+    eventually(lambda: not any(store.root.glob("*/*/0/*")), what="the deletion of all objects")
+    recover(cluster)
+    eventually(lambda: store.having("first"), what="the second upload")
+
+
 def test_a_snapshot_from_before_a_partition_started_again_hides_no_record(cluster, store, tmp_path):
     two_replicas.create(cluster, "jobs", [2], **TIERED)
     store.upload(cluster, "old-1", "old-2")
