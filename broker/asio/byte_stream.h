@@ -17,6 +17,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "common/clock.h"
 
 namespace garam {
 
@@ -50,6 +51,9 @@ class ByteStream {
   // The non-blocking socket, if bytes that are written to it directly are part of this stream.
   // Once it has returned one, this and Write may be called by another thread, one call at a time.
   virtual std::optional<int> plain_socket() { return std::nullopt; }
+
+  // The shortest that the kernel has measured, if it is known. Makes a system call.
+  virtual std::optional<Micros> MinRoundTrip() { return std::nullopt; }
 
   // False while a TLS handshake is in progress. A pending wait completes when the handshake ends.
   virtual bool established() const { return true; }

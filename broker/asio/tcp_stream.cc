@@ -108,6 +108,17 @@ void TcpStream::WaitToWrite(std::shared_ptr<Waiter> waiter) {
                      });
 }
 
+std::optional<Micros> TcpStream::MinRoundTrip() {
+  // The kernel's tcp_info up to tcpi_min_rtt, which glibc does not declare.
+  constexpr size_t kFields = 38;
+  std::array<uint32_t, kFields> info{};
+  socklen_t size = sizeof(info);
+  const int failed =
+      ::getsockopt(socket_.native_handle(), IPPROTO_TCP, TCP_INFO, info.data(), &size);
+  if (failed != 0 || size != sizeof(info)) return std::nullopt;
+  return Micros(info.back());
+}
+
 std::optional<int> TcpStream::plain_socket() {
   boost::system::error_code error;
   if (!socket_.native_non_blocking()) socket_.native_non_blocking(true, error);

@@ -34,6 +34,7 @@ class TcpStream final : public ByteStream {
   void WaitToWrite(std::shared_ptr<Waiter> waiter) override;
   bool PeerHasClosed() override;
   std::optional<int> plain_socket() override;
+  std::optional<Micros> MinRoundTrip() override;
 
   // For a protocol that is layered on the connection.
   TcpSocket& socket() { return socket_; }

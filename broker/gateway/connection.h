@@ -25,6 +25,7 @@
 #include "broker/gateway/request.h"
 #include "broker/gateway/response_queue.h"
 #include "broker/gateway/shard_services.h"
+#include "broker/records/response_sizer.h"
 
 namespace garam {
 
@@ -45,6 +46,10 @@ class Connection final : public AnswerSink,
   void CloseBecause(std::string_view reason) override;
   bool ClientIsGone() const override;
   bool SendsRanges() override;
+  size_t FetchLimit(MonoTime now) override;
+  void OnFetched(MonoTime requested_at, size_t bytes) override {
+    sizer_.OnResponse(requested_at, bytes);
+  }
   Login* login() override { return login_.get(); }
   bool SetCloseHandler(const CloseHandler& handler) override;
 
@@ -121,6 +126,7 @@ class Connection final : public AnswerSink,
   MonoTime opened_at_;
   bool closing_ = false;  // It closes once the started requests have their responses.
   MonoTime last_activity_;
+  ResponseSizer sizer_;
 };
 
 }  // namespace garam

@@ -63,6 +63,9 @@ class AnswerSink {
   virtual bool ClientIsGone() const = 0;
   // Whether a response may contain segment ranges.
   virtual bool SendsRanges() { return false; }
+  // See ResponseSizer.
+  virtual size_t FetchLimit(MonoTime /*now*/) { return SIZE_MAX; }
+  virtual void OnFetched(MonoTime /*requested_at*/, size_t /*bytes*/) {}
   // The connection's SASL state. Null if its listener does not use SASL.
   virtual Login* login() { return nullptr; }
   // Sets the function that runs when the connection closes, after its requests are cancelled.
@@ -151,6 +154,14 @@ class Request : public std::enable_shared_from_this<Request> {
   // The most bytes of records for one response. More would throttle the client for longer than its
   // fetch quota is measured over.
   size_t FetchBytesMax();
+  // A lower limit that makes this connection's consumer faster. Report each response to OnFetched.
+  size_t PreferredFetchBytes() {
+    const std::shared_ptr<AnswerSink> sink = sink_.lock();
+    return sink == nullptr ? SIZE_MAX : sink->FetchLimit(started_);
+  }
+  void OnFetched(size_t bytes) {
+    if (const std::shared_ptr<AnswerSink> sink = sink_.lock()) sink->OnFetched(started_, bytes);
+  }
   // Memory that was charged for the answer before it was made, as with large ones.
   void HoldForAnswer(MemoryBudget::Charge charge) { answer_charge_ = std::move(charge); }
   // Leave it alone for so long at least, once it has its answer.

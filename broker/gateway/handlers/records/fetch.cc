@@ -97,7 +97,8 @@ class FetchOperation : public std::enable_shared_from_this<FetchOperation> {
     plan.bytes_min = static_cast<size_t>(std::max(message.min_bytes, 0));
     plan.bytes_max =
         std::min({static_cast<size_t>(std::max(message.max_bytes, 0)),
-                  static_cast<size_t>(broker.config().fetch_max_bytes), request_->FetchBytesMax()});
+                  static_cast<size_t>(broker.config().fetch_max_bytes), request_->FetchBytesMax(),
+                  std::max(plan.bytes_min, request_->PreferredFetchBytes())});
     // Many that read at once share what there is.
     plan.reserve = [request = request_](size_t wanted) {
       MemoryBudget::Charge charge = request->services().memory->answers.ChargePart(wanted);
@@ -142,11 +143,9 @@ class FetchOperation : public std::enable_shared_from_this<FetchOperation> {
   // sent, neither against the quota nor in its session. True: that was the answer. A batch that is
   // larger than a window's worth would never go: it does when the client is not over its quota
   // already, and the client waits afterwards.
-  bool Throttled(const Fetch::Results& results) {
+  bool Throttled(size_t bytes) {
     QuotaManager& quotas = request_->services().quotas;
     if (!quotas.active(QuotaKind::kFetch)) return false;
-    size_t bytes = 0;
-    for (const auto& result : results) bytes += result.ok() ? result->bytes : 0;
     const bool over_before = request_->Charge(QuotaKind::kFetch, 0) > Duration::zero();
     const Duration wait = request_->Charge(QuotaKind::kFetch, bytes);
     request_->Throttle(wait);
@@ -221,14 +220,14 @@ class FetchOperation : public std::enable_shared_from_this<FetchOperation> {
   void Done(Fetch::Results results) {
     over_ = true;
     if (HasAuthorizer(*request_)) CheckAgain(results);
-    if (Throttled(results)) {
+    size_t bytes = 0;
+    for (const auto& result : results) bytes += result.ok() ? result->bytes : 0;
+    if (Throttled(bytes)) {
       fetch_ = nullptr;
       return;
     }
-    const auto has_records = [](const auto& result) { return result.ok() && result->bytes > 0; };
-    if (reads_without_leader_ && std::ranges::none_of(results, has_records)) {
-      request_->SuggestAnotherBroker();
-    }
+    request_->OnFetched(bytes);
+    if (reads_without_leader_ && bytes == 0) request_->SuggestAnotherBroker();
     std::vector<FetchSessions::Outcome> outcomes;
     outcomes.reserve(results.size());
     for (const auto& result : results) outcomes.push_back(OutcomeOf(result));

@@ -42,6 +42,11 @@ class TcpStreamTest : public testing::Test {
   const std::shared_ptr<Waiter> waiter_ = std::make_shared<Waiter>();
 };
 
+TEST_F(TcpStreamTest, TheHandshakeGivesARoundTrip) {
+  EXPECT_GT(near_->MinRoundTrip(), Micros(0));
+  EXPECT_LT(near_->MinRoundTrip(), Millis(60'000));
+}
+
 TEST_F(TcpStreamTest, ReadFillsBuffersInOrder) {
   EXPECT_EQ(*Write(*near_, "abc", "defg"), 7U);
   far_->WaitToRead(waiter_);
