@@ -306,8 +306,8 @@ void Connection::Send() {
   OnSent(output_.Send(*stream_, kSendSliceBytes, services_->broker.clock()), sent_before);
 }
 
-size_t Connection::FetchLimit(MonoTime now) {
-  if (!open() || !sizer_.IsFast(now)) return SIZE_MAX;
+size_t Connection::FetchLimit(size_t partitions, MonoTime now) {
+  if (!open() || !sizer_.ShouldLimit(partitions, now)) return SIZE_MAX;
   const std::optional<Micros> round_trip = stream_->MinRoundTrip();
   return round_trip ? ResponseSizer::LimitFor(*round_trip) : SIZE_MAX;
 }

@@ -46,7 +46,7 @@ class Connection final : public AnswerSink,
   void CloseBecause(std::string_view reason) override;
   bool ClientIsGone() const override;
   bool SendsRanges() override;
-  size_t FetchLimit(MonoTime now) override;
+  size_t FetchLimit(size_t partitions, MonoTime now) override;
   void OnFetched(MonoTime requested_at, size_t bytes) override {
     sizer_.OnResponse(requested_at, bytes);
   }

@@ -64,7 +64,7 @@ class AnswerSink {
   // Whether a response may contain segment ranges.
   virtual bool SendsRanges() { return false; }
   // See ResponseSizer.
-  virtual size_t FetchLimit(MonoTime /*now*/) { return SIZE_MAX; }
+  virtual size_t FetchLimit(size_t /*partitions*/, MonoTime /*now*/) { return SIZE_MAX; }
   virtual void OnFetched(MonoTime /*requested_at*/, size_t /*bytes*/) {}
   // The connection's SASL state. Null if its listener does not use SASL.
   virtual Login* login() { return nullptr; }
@@ -155,9 +155,9 @@ class Request : public std::enable_shared_from_this<Request> {
   // fetch quota is measured over.
   size_t FetchBytesMax();
   // A lower limit that makes this connection's consumer faster. Report each response to OnFetched.
-  size_t PreferredFetchBytes() {
+  size_t PreferredFetchBytes(size_t partitions) {
     const std::shared_ptr<AnswerSink> sink = sink_.lock();
-    return sink == nullptr ? SIZE_MAX : sink->FetchLimit(started_);
+    return sink == nullptr ? SIZE_MAX : sink->FetchLimit(partitions, started_);
   }
   void OnFetched(size_t bytes) {
     if (const std::shared_ptr<AnswerSink> sink = sink_.lock()) sink->OnFetched(started_, bytes);

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <algorithm>
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 
@@ -15,15 +16,19 @@ namespace garam {
 
 class ResponseSizer {
  public:
-  // Whether the consumer has read a large response quickly. A proxy can make a distant one seem
-  // near, but not fast.
-  bool IsFast(MonoTime now) const {
+  // Whether the consumer has read the last response quickly, and that was large.
+  bool ShouldLimit(size_t partitions, MonoTime now) const {
+    // Each fetch costs time for all its partitions.
+    constexpr size_t kPartitionsMax = 32;
+    // A client that names its partitions in a fixed order must get records of the last ones too.
+    constexpr uint64_t kFullResponsePeriod = 16;
     constexpr int64_t kBytesPerMicrosecondMin = 200;
+    if (partitions > kPartitionsMax || responses_ % kFullResponsePeriod == 0) return false;
     const auto elapsed = std::chrono::duration_cast<Micros>(now - requested_at_);
     return bytes_ >= kLimitMin / 2 && bytes_ >= elapsed.count() * kBytesPerMicrosecondMin;
   }
 
-  // For a fast consumer. At 3 GB/s, the round trip takes 3% of the time of such a response.
+  // At 3 GB/s, the round trip takes 3% of the time of such a response.
   static size_t LimitFor(Micros round_trip) {
     constexpr int64_t kBytesPerMicrosecond = 100'000;
     return static_cast<size_t>(std::max(kLimitMin, round_trip.count() * kBytesPerMicrosecond));
@@ -32,6 +37,7 @@ class ResponseSizer {
   void OnResponse(MonoTime requested_at, size_t bytes) {
     requested_at_ = requested_at;
     bytes_ = static_cast<int64_t>(bytes);
+    ++responses_;
   }
 
  private:
@@ -39,6 +45,7 @@ class ResponseSizer {
 
   MonoTime requested_at_{};
   int64_t bytes_ = 0;
+  uint64_t responses_ = 0;
 };
 
 }  // namespace garam

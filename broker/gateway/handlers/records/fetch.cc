@@ -98,7 +98,7 @@ class FetchOperation : public std::enable_shared_from_this<FetchOperation> {
     plan.bytes_max =
         std::min({static_cast<size_t>(std::max(message.max_bytes, 0)),
                   static_cast<size_t>(broker.config().fetch_max_bytes), request_->FetchBytesMax(),
-                  std::max(plan.bytes_min, request_->PreferredFetchBytes())});
+                  std::max(plan.bytes_min, request_->PreferredFetchBytes(context_.wishes.size()))});
     // Many that read at once share what there is.
     plan.reserve = [request = request_](size_t wanted) {
       MemoryBudget::Charge charge = request->services().memory->answers.ChargePart(wanted);
