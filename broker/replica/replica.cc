@@ -134,7 +134,8 @@ void Replica::Step(NodeId from, raft::Message message) {
   ReportTail();
   if (core_->diverged() && !std::exchange(replaceable_, true)) {
     LogWarn(
-        "{}: an unclean election discarded records of this replica; rebuilding it from the leader",
+        "{}: an unclean election or a recovery may have discarded records of this replica; "
+        "rebuilding it from the leader",
         name());
     events_.OnReplaceable();
   }

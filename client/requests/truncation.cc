@@ -92,10 +92,9 @@ absl::StatusOr<int64_t> LowerToTruncation(Client& client, const TopicPartition& 
                    FindLogEpoch(client, partition, epoch + kOrdinaryEpochStepMax));
   if (kept.epoch <= 0 || !MayBeTruncatedBetween(kept.epoch, epoch))
     return std::min(offset, truncations.back());
-  // A second loss has brought back the log from before `epoch`, which can differ anywhere in its
-  // last epoch.
-  ASSIGN_OR_RETURN(const LogEpoch before, FindLogEpoch(client, partition, kept.epoch - 1));
-  return std::min(offset, before.has_end() ? before.end : truncations.back());
+  // A second loss may have brought back a history that differs from the commit's at any offset.
+  ASSIGN_OR_RETURN(const LogEpoch start, FindLogEpoch(client, partition, 0));
+  return std::min(offset, start.has_end() ? start.end : truncations.back());
 }
 
 }  // namespace garam::client

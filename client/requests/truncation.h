@@ -31,7 +31,7 @@ absl::StatusOr<std::vector<int64_t>> FindTruncations(Client& client,
 
 // Lowers `offset` to the first truncation after `epoch`, which is -1 or 0 if it is unknown. A
 // client may commit an outdated epoch, so the ordinary elections that followed it do not count.
-// If the log has lost `epoch` altogether, the result is the beginning of the epoch before it.
+// If the log has lost `epoch` altogether, the result is the log start offset.
 absl::StatusOr<int64_t> LowerToTruncation(Client& client, const TopicPartition& partition,
                                           int64_t offset, int32_t epoch, int32_t current_epoch);
 

@@ -14,14 +14,13 @@ namespace {
 int64_t OffsetInStoredLog(const std::vector<TermRow>& rows, const GroupOffset& committed) {
   const int32_t epoch = committed.leader_epoch;
   if (epoch <= 0) return committed.offset;
-  const TermRow* previous = nullptr;
+  int32_t previous_epoch = epoch;
   for (const TermRow& row : rows) {
-    const int32_t previous_epoch = previous == nullptr ? epoch : previous->term.value();
     if (client::MayBeTruncatedBetween(std::max(previous_epoch, epoch), row.term.value())) {
       const bool is_epoch_lost = client::MayBeTruncatedBetween(previous_epoch, epoch);
-      return std::min(committed.offset, (is_epoch_lost ? *previous : row).first_offset.value());
+      return std::min(committed.offset, (is_epoch_lost ? rows.front() : row).first_offset.value());
     }
-    previous = &row;
+    previous_epoch = row.term.value();
   }
   return committed.offset;
 }
