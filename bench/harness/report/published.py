@@ -45,7 +45,7 @@ SHOWN = {
         ("S9", "SIGSTOP, write stall", "write stall after SIGSTOP"),
         ("S10", "kill -9 of all brokers with 1,000 MB, until writable", "all brokers killed, until writable"),
     ),
-    "contested": (
+    "reads": (
         ("S7", "page cache, rate", "cached reads"),
         ("S7", "page cache, broker CPU", "cached reads, broker CPU"),
         *(("S7", f"page cache, {client}, first read, rate", f"first read, {client}") for client in STOCK_CLIENTS),
@@ -56,6 +56,8 @@ SHOWN = {
         ("S7", "cold, 4 consumers, producer's p99", "produce p99 beside four cold readers"),
         ("S7", "cold, 1 consumer, rate", "one cold reader"),
         ("S7", "cold, 4 consumers, rate", "four cold readers"),
+    ),
+    "contested": (
         ("S10", f"{COPY}, rate", "start and copy on an idle cluster"),
         ("S10", f"{COPY}, producer's p50 relative to before", "rise of produce p50 during a copy"),
         ("S10", f"{COPY}, producer's p99 relative to before", "rise of produce p99 during a copy"),
@@ -68,8 +70,8 @@ SHOWN = {
     "mixed": tuple(("mixed load", f"for 900 s, {metric.label}", metric.label) for metric in OVER_TIME),
 }
 #: By the name of a data file, which holds one run: the tables that show it.
-TABLES = {"scenarios": ("load", "operation"), "contested": ("contested",), "mixed": ("mixed",),
-          "replays": (), "delay": ()}
+TABLES = {"scenarios": ("load", "operation"), "reads": ("reads",), "contested": ("contested",), "mixed": ("mixed",),
+          "delay": ()}
 
 
 def statistics_of(samples: list[float]) -> list[str]:
