@@ -147,7 +147,8 @@ def test_a_group_skips_no_record_if_a_second_election_brings_back_the_first_hist
 
 
 def test_a_paused_leader_forgets_the_remote_records_of_its_lost_history(cluster, store):
-    two_replicas.create(cluster, "jobs", [1, 2], unclean_leader_election_enable="true", local_retention_bytes="1", **TIERED)
+    two_replicas.create(cluster, "jobs", [1, 2], unclean_leader_election_enable="true", local_retention_bytes="1",
+                        **TIERED)
     cluster[2].kill()
     store.upload(cluster, "lost-1", "lost-2")
     tiering.await_local_start(cluster, "jobs", 4)
@@ -245,7 +246,8 @@ def test_local_segments_are_uploaded_again_if_a_recovery_loses_a_disabling(clust
     cluster.create_topic("jobs", 1, 3, TIERED)
     store.upload(cluster, "first", "second", "third")
     assert cluster[1].terminate() == 0
-    garam(cluster, "config", "set", "--topic", "jobs", "remote.storage.enable=false", "remote.log.delete.on.disable=true")
+    garam(cluster, "config", "set", "--topic", "jobs", "remote.storage.enable=false",
+          "remote.log.delete.on.disable=true")
     eventually(lambda: not any(store.root.glob("*/*/0/*")), what="the deletion of all objects")
     recover(cluster)
     eventually(lambda: store.having("first"), what="the second upload")
