@@ -172,7 +172,8 @@ absl::Status SegmentUploader::DeleteVerified(const TierState& listed_state,
                                              const std::vector<RemoteSegment>& listed,
                                              Offset limit) {
   const TierState state = *writer_.LatestTier();
-  if (state.mode != TierState::Mode::kOn || state.local_start != listed_state.local_start) {
+  if (state.mode != TierState::Mode::kOn || state.local_start != listed_state.local_start ||
+      state.end < listed_state.end) {
     return absl::OkStatus();
   }
   const std::vector<SegmentInfo> local = context_.log().Segments();
