@@ -306,12 +306,6 @@ void Connection::Send() {
   OnSent(output_.Send(*stream_, kSendSliceBytes, services_->broker.clock()), sent_before);
 }
 
-size_t Connection::FetchLimit(size_t partitions, MonoTime now) {
-  if (!open() || !sizer_.ShouldLimit(partitions, now)) return SIZE_MAX;
-  const std::optional<Micros> round_trip = stream_->MinRoundTrip();
-  return round_trip ? ResponseSizer::LimitFor(*round_trip) : SIZE_MAX;
-}
-
 bool Connection::SendsRanges() {
   return services_->send_pool != nullptr && open() && stream_->plain_socket().has_value();
 }

@@ -46,10 +46,7 @@ class Connection final : public AnswerSink,
   void CloseBecause(std::string_view reason) override;
   bool ClientIsGone() const override;
   bool SendsRanges() override;
-  size_t FetchLimit(size_t partitions, MonoTime now) override;
-  void OnFetched(MonoTime requested_at, size_t bytes) override {
-    sizer_.OnResponse(requested_at, bytes);
-  }
+  ResponseSizer* response_sizer() override { return &sizer_; }
   Login* login() override { return login_.get(); }
   bool SetCloseHandler(const CloseHandler& handler) override;
 
@@ -126,7 +123,7 @@ class Connection final : public AnswerSink,
   MonoTime opened_at_;
   bool closing_ = false;  // It closes once the started requests have their responses.
   MonoTime last_activity_;
-  ResponseSizer sizer_;
+  ResponseSizer sizer_{[this] { return open() ? stream_->MinRoundTrip() : std::nullopt; }};
 };
 
 }  // namespace garam

@@ -26,6 +26,8 @@
 
 namespace garam {
 
+class ResponseSizer;
+
 // What a client has said about itself in ApiVersions.
 struct ClientSoftware {
   bool is_java = false;             // Apache Kafka's own client.
@@ -63,9 +65,7 @@ class AnswerSink {
   virtual bool ClientIsGone() const = 0;
   // Whether a response may contain segment ranges.
   virtual bool SendsRanges() { return false; }
-  // See ResponseSizer.
-  virtual size_t FetchLimit(size_t /*partitions*/, MonoTime /*now*/) { return SIZE_MAX; }
-  virtual void OnFetched(MonoTime /*requested_at*/, size_t /*bytes*/) {}
+  virtual ResponseSizer* response_sizer() { return nullptr; }
   // The connection's SASL state. Null if its listener does not use SASL.
   virtual Login* login() { return nullptr; }
   // Sets the function that runs when the connection closes, after its requests are cancelled.
@@ -154,13 +154,10 @@ class Request : public std::enable_shared_from_this<Request> {
   // The most bytes of records for one response. More would throttle the client for longer than its
   // fetch quota is measured over.
   size_t FetchBytesMax();
-  // A lower limit that makes this connection's consumer faster. Report each response to OnFetched.
-  size_t PreferredFetchBytes(size_t partitions) {
+  // The connection's, or null.
+  std::shared_ptr<ResponseSizer> response_sizer() const {
     const std::shared_ptr<AnswerSink> sink = sink_.lock();
-    return sink == nullptr ? SIZE_MAX : sink->FetchLimit(partitions, started_);
-  }
-  void OnFetched(size_t bytes) {
-    if (const std::shared_ptr<AnswerSink> sink = sink_.lock()) sink->OnFetched(started_, bytes);
+    return {sink, sink == nullptr ? nullptr : sink->response_sizer()};
   }
   // Memory that was charged for the answer before it was made, as with large ones.
   void HoldForAnswer(MemoryBudget::Charge charge) { answer_charge_ = std::move(charge); }

@@ -2,13 +2,16 @@
 // that is larger than needed to hide the round trip only exceeds the caches of the client's
 // processor.
 //
-// Threads: one at a time; pure. A connection has one.
+// Threads: one at a time. A connection has one.
 #pragma once
 
 #include <algorithm>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
+#include <optional>
+#include <utility>
 
 #include "common/clock.h"
 
@@ -16,6 +19,29 @@ namespace garam {
 
 class ResponseSizer {
  public:
+  // `round_trip` returns the shortest of the connection, if it is known.
+  explicit ResponseSizer(std::function<std::optional<Micros>()> round_trip)
+      : round_trip_(std::move(round_trip)) {}
+
+  // The most bytes of records for a fetch that has arrived `now`.
+  size_t LimitFor(size_t partitions, MonoTime now) const {
+    // At 3 GB/s, the round trip takes 3% of the time of such a response.
+    constexpr int64_t kBytesPerMicrosecond = 100'000;
+    const std::optional<Micros> round_trip =
+        ShouldLimit(partitions, now) ? round_trip_() : std::nullopt;
+    if (!round_trip) return SIZE_MAX;
+    return static_cast<size_t>(std::max(kLimitMin, round_trip->count() * kBytesPerMicrosecond));
+  }
+
+  void OnResponse(MonoTime requested_at, size_t bytes) {
+    requested_at_ = requested_at;
+    bytes_ = static_cast<int64_t>(bytes);
+    ++responses_;
+  }
+
+ private:
+  static constexpr int64_t kLimitMin = 2 << 20;
+
   // Whether the consumer has read the last response quickly, and that was large.
   bool ShouldLimit(size_t partitions, MonoTime now) const {
     // Each fetch costs time for all its partitions.
@@ -28,21 +54,7 @@ class ResponseSizer {
     return bytes_ >= kLimitMin / 2 && bytes_ >= elapsed.count() * kBytesPerMicrosecondMin;
   }
 
-  // At 3 GB/s, the round trip takes 3% of the time of such a response.
-  static size_t LimitFor(Micros round_trip) {
-    constexpr int64_t kBytesPerMicrosecond = 100'000;
-    return static_cast<size_t>(std::max(kLimitMin, round_trip.count() * kBytesPerMicrosecond));
-  }
-
-  void OnResponse(MonoTime requested_at, size_t bytes) {
-    requested_at_ = requested_at;
-    bytes_ = static_cast<int64_t>(bytes);
-    ++responses_;
-  }
-
- private:
-  static constexpr int64_t kLimitMin = 2 << 20;
-
+  const std::function<std::optional<Micros>()> round_trip_;
   MonoTime requested_at_{};
   int64_t bytes_ = 0;
   uint64_t responses_ = 0;

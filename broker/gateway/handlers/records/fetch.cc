@@ -15,6 +15,7 @@
 #include "broker/gateway/handlers/leader_hints.h"
 #include "broker/records/fetch.h"
 #include "broker/records/fetch_sessions.h"
+#include "broker/records/response_sizer.h"
 #include "proto/kafka/fetch.h"
 
 namespace garam {
@@ -97,8 +98,11 @@ class FetchOperation : public std::enable_shared_from_this<FetchOperation> {
     plan.bytes_min = static_cast<size_t>(std::max(message.min_bytes, 0));
     plan.bytes_max =
         std::min({static_cast<size_t>(std::max(message.max_bytes, 0)),
-                  static_cast<size_t>(broker.config().fetch_max_bytes), request_->FetchBytesMax(),
-                  std::max(plan.bytes_min, request_->PreferredFetchBytes(context_.wishes.size()))});
+                  static_cast<size_t>(broker.config().fetch_max_bytes), request_->FetchBytesMax()});
+    if (const std::shared_ptr<ResponseSizer> sizer = request_->response_sizer()) {
+      const size_t limit = sizer->LimitFor(context_.wishes.size(), request_->started());
+      plan.bytes_max = std::min(plan.bytes_max, std::max(plan.bytes_min, limit));
+    }
     // Many that read at once share what there is.
     plan.reserve = [request = request_](size_t wanted) {
       MemoryBudget::Charge charge = request->services().memory->answers.ChargePart(wanted);
@@ -226,7 +230,9 @@ class FetchOperation : public std::enable_shared_from_this<FetchOperation> {
       fetch_ = nullptr;
       return;
     }
-    request_->OnFetched(bytes);
+    if (const std::shared_ptr<ResponseSizer> sizer = request_->response_sizer()) {
+      sizer->OnResponse(request_->started(), bytes);
+    }
     if (reads_without_leader_ && bytes == 0) request_->SuggestAnotherBroker();
     std::vector<FetchSessions::Outcome> outcomes;
     outcomes.reserve(results.size());

@@ -5,31 +5,42 @@
 namespace garam {
 namespace {
 
+constexpr size_t kLimitNearby = 2 << 20;
+
+ResponseSizer SizerWith(std::optional<Micros> round_trip) {
+  return ResponseSizer([round_trip] { return round_trip; });
+}
+
 TEST(ResponseSizerTest, OnlyALargeResponseThatIsReadQuicklyShowsAFastConsumer) {
   const MonoTime start = MonoTime() + Millis(1000);
-  ResponseSizer sizer;
-  EXPECT_FALSE(sizer.ShouldLimit(4, start));
+  ResponseSizer sizer = SizerWith(Micros(0));
+  EXPECT_EQ(sizer.LimitFor(4, start), SIZE_MAX);
   sizer.OnResponse(start, 2'000'000);
-  EXPECT_TRUE(sizer.ShouldLimit(4, start + Millis(10)));
-  EXPECT_FALSE(sizer.ShouldLimit(4, start + Millis(11)));
+  EXPECT_EQ(sizer.LimitFor(4, start + Millis(10)), kLimitNearby);
+  EXPECT_EQ(sizer.LimitFor(4, start + Millis(11)), SIZE_MAX);
   sizer.OnResponse(start, 100'000);
-  EXPECT_FALSE(sizer.ShouldLimit(4, start));
+  EXPECT_EQ(sizer.LimitFor(4, start), SIZE_MAX);
 }
 
 TEST(ResponseSizerTest, NoPartitionWaitsForMoreThanSixteenResponses) {
-  ResponseSizer sizer;
+  ResponseSizer sizer = SizerWith(Micros(0));
   int full = 0;
   for (int i = 0; i < 32; ++i) {
     sizer.OnResponse(MonoTime(), 2'000'000);
-    full += sizer.ShouldLimit(32, MonoTime()) ? 0 : 1;
-    EXPECT_FALSE(sizer.ShouldLimit(33, MonoTime()));
+    full += sizer.LimitFor(32, MonoTime()) == SIZE_MAX ? 1 : 0;
+    EXPECT_EQ(sizer.LimitFor(33, MonoTime()), SIZE_MAX);
   }
   EXPECT_EQ(full, 2);
 }
 
 TEST(ResponseSizerTest, TheLimitGrowsWithTheRoundTrip) {
-  EXPECT_EQ(ResponseSizer::LimitFor(Micros(0)), 2U << 20);
-  EXPECT_EQ(ResponseSizer::LimitFor(Micros(1000)), 100'000'000U);
+  const auto limit_with = [](std::optional<Micros> round_trip) {
+    ResponseSizer sizer = SizerWith(round_trip);
+    sizer.OnResponse(MonoTime(), 2'000'000);
+    return sizer.LimitFor(1, MonoTime());
+  };
+  EXPECT_EQ(limit_with(Micros(1000)), 100'000'000U);
+  EXPECT_EQ(limit_with(std::nullopt), SIZE_MAX);
 }
 
 }  // namespace

@@ -29,12 +29,14 @@ class FakeSink final : public AnswerSink {
   void CloseBecause(std::string_view why) override { closed = std::string(why); }
   void SetBlocking(Request&, bool blocks) override { blocking = blocks; }
   bool ClientIsGone() const override { return false; }
+  ResponseSizer* response_sizer() override { return sizer; }
   bool SetCloseHandler(const CloseHandler& handler) override {
     close_handler = handler;
     return is_connection;
   }
 
   bool is_connection = true;  // False imitates a relayed request.
+  ResponseSizer* sizer = nullptr;
   CloseHandler close_handler;
   bool finished = false;
   bool blocking = false;
@@ -63,6 +65,7 @@ class HandlerFixture : public ClusterFixture {
   RequestPtr SendBytes(const std::string& bytes) {
     sink_ = std::make_shared<FakeSink>();
     sink_->is_connection = sinks_are_connections_;
+    sink_->sizer = sizer_;
     kafka::Reader reader(Bytes::Copy(bytes));
     const auto header = kafka::DecodeRequestHeader(reader);
     EXPECT_TRUE(header.ok());
@@ -109,6 +112,7 @@ class HandlerFixture : public ClusterFixture {
       std::make_shared<Caller>(Caller{.listener = "PLAINTEXT", .host = "/127.0.0.1"});
   std::shared_ptr<FakeSink> sink_;
   bool sinks_are_connections_ = true;
+  ResponseSizer* sizer_ = nullptr;
 };
 
 }  // namespace garam

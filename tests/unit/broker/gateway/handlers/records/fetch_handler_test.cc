@@ -1,5 +1,6 @@
 #include <gmock/gmock.h>
 
+#include "broker/records/response_sizer.h"
 #include "proto/kafka/fetch.h"
 #include "tests/unit/broker/batch_builder.h"
 #include "tests/unit/broker/gateway/handlers/handler_fixture.h"
@@ -69,6 +70,26 @@ TEST_F(FetchHandlerTest, APartitionThatIsNamedAgainIsAnsweredOnceForTheLastOffse
   ASSERT_THAT(response.responses, SizeIs(1));
   ASSERT_THAT(response.responses[0].partitions, SizeIs(1));
   EXPECT_EQ(First(response).records->Joined().view(), partition->batches()[1].view());
+}
+
+TEST_F(FetchHandlerTest, AFastConsumerGetsSmallerResponsesButAtLeastItsMinimum) {
+  ResponseSizer sizer([] { return Micros(0); });
+  sizer_ = &sizer;
+  memory_ = std::make_shared<GatewayMemory>(1 << 20, 64 << 20);
+  services_ = std::make_shared<ShardServices>(broker_, 0, memory_, 100, share_sessions_, audit_);
+  auto partition = broker_.AddPartition("t", 0);
+  BatchBuilder batch;
+  batch.records[0].value = std::string(1'000'000, 'x');
+  for (int i = 0; i < 6; ++i) partition->Append(batch.Build());
+  FetchRequest message = From("t", {0});
+  message.topics[0].partitions[0].partition_max_bytes = 50 << 20;
+  const auto fetch_batches = [&] {
+    return First(Ask<FetchResponse>(message, 11)).records->Joined().size() / 1'000'000;
+  };
+  EXPECT_EQ(fetch_batches(), 6U);
+  EXPECT_EQ(fetch_batches(), 2U);
+  message.min_bytes = 4'500'000;
+  EXPECT_EQ(fetch_batches(), 4U);
 }
 
 TEST_F(FetchHandlerTest, LongPollsUntilACommit) {
