@@ -102,10 +102,6 @@ absl::Status RemoteCleaner::OnSurveyed(const std::vector<StartMarker>& markers) 
   // The store can have lost this leader's marker.
   if (std::ranges::count(markers, term, &StartMarker::term) == 0) published_.reset();
   const storage::TierState state = *writer_.LatestTier();
-  // A marker precedes the first upload. A recovery can lose a disabling that deleted all objects.
-  if (markers.empty() && state.end > state.local_start) {
-    return writer_.ProposeTier(WithoutLocalUploads(state, context_.log().Segments()));
-  }
   if (Mutated(Mutation::kStartMarkerIgnored)) return absl::OkStatus();
   const Offset start = std::min(MarkedStart(markers, context_.partition.Epochs(), term),
                                 context_.partition.offsets.high_watermark());

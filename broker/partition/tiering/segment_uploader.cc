@@ -64,6 +64,9 @@ void SegmentUploader::Step() {
   if (!context_.is_copying()) return task_.OnIdle();
   if (!cleaner_.is_store_checked() || writer_.HasUncommittedStart()) return;
   const TierState& state = *context_.state();
+  // A recovery can lose a disabling that has deleted objects. It deletes the oldest first.
+  has_verified_ |= state.end <= state.local_start;
+  if (!has_verified_) return Verify(state.local_start);
   const std::vector<SegmentInfo> local = context_.log().Segments();
   const SegmentInfo* const next = FindNextUpload(local);
   if (next != nullptr && context_.now() < verify_at_ && Upload(*next)) return;
@@ -137,10 +140,10 @@ void SegmentUploader::OnUploaded(const absl::StatusOr<RemoteSegment>& segment) {
 void SegmentUploader::Verify(Offset limit) {
   task_.Begin();
   const storage::TierStatePtr state = context_.state();
+  const size_t keys = limit > state->local_start ? context_.settings().page_keys : 2;
   context_.Run(
       RemoteStorage::Lane::kWrite, lifetime_,
-      [state, epochs = context_.LeaderEpochs(), keys = context_.settings().page_keys,
-       image = context_.remote->env().image()](
+      [state, epochs = context_.LeaderEpochs(), keys, image = context_.remote->env().image()](
           const storage::PartitionObjects& objects) -> absl::StatusOr<std::vector<RemoteSegment>> {
         // A volume or a bucket can be replaced during a term.
         RETURN_IF_ERROR(storage::CheckIdentity(objects.store(), image->remote_store_id(),
@@ -151,8 +154,9 @@ void SegmentUploader::Verify(Offset limit) {
         if (!listed.ok()) cleaner_.SurveyAgain();
         const absl::Status status =
             listed.ok() ? DeleteVerified(*state, *listed, limit) : listed.status();
-        if (task_.End(status, "delete local segments"))
-          verify_at_ = context_.now() + kVerifyInterval;
+        if (!task_.End(status, "verify the uploaded segments")) return;
+        has_verified_ = true;
+        if (limit > state->local_start) verify_at_ = context_.now() + kVerifyInterval;
       });
 }
 
@@ -172,21 +176,21 @@ absl::Status SegmentUploader::DeleteVerified(const TierState& listed_state,
                                              const std::vector<RemoteSegment>& listed,
                                              Offset limit) {
   const TierState state = *writer_.LatestTier();
-  if (state.mode != TierState::Mode::kOn || state.local_start != listed_state.local_start ||
-      state.end < listed_state.end) {
+  if (state.mode != TierState::Mode::kOn || state.local_start != listed_state.local_start) {
     return absl::OkStatus();
   }
   const std::vector<SegmentInfo> local = context_.log().Segments();
-  limit = LimitToSealedMarkers(listed, local, limit);
-  if (limit <= state.local_start) return absl::OkStatus();
-  const Offset covered = Mutated(Mutation::kLocalDeletionUnverified)
-                             ? limit
-                             : std::min(limit, CoveredUntil(listed, state.local_start));
-  if (covered == state.local_start) {
+  const Offset listed_end = Mutated(Mutation::kLocalDeletionUnverified)
+                                ? state.end
+                                : CoveredUntil(listed, state.local_start);
+  if (listed_end == state.local_start) {
     RETURN_IF_ERROR(writer_.ProposeTier(WithoutLocalUploads(state, local)));
-    return storage::StoreError(absl::StrCat("the object with offset ", covered.value(),
+    return storage::StoreError(absl::StrCat("the object with offset ", listed_end.value(),
                                             " is missing or truncated, and is uploaded again"));
   }
+  limit = LimitToSealedMarkers(listed, local, limit);
+  if (limit <= state.local_start) return absl::OkStatus();
+  const Offset covered = std::min(limit, listed_end);
   TierState next = AfterLocalDeletion(state, local, covered);
   if (next.local_start == state.local_start) {
     // A compacted segment of this replica can span several objects.

@@ -51,6 +51,7 @@ class SegmentUploader {
   const ProducerKeeper& producers_;
   PartitionWriter& writer_;
   RemoteCleaner& cleaner_;
+  bool has_verified_ = false;  // In this term.
   MonoTime verify_at_{};
   Offset awaited_sealed_end_;  // The next local deletion waits until the sealed segments reach it.
   Offset tried_end_;           // The end of the segment whose upload began last.
