@@ -112,21 +112,26 @@ absl::StatusOr<std::vector<Topic>> ListMatchingTopics(client::Client& client,
   return listed;
 }
 
-// Lowers an offset to where its log was truncated, as `garam cluster recover` does. Nothing could
-// do that later, because a copy has other leader epochs.
-absl::StatusOr<int64_t> OffsetInCurrentLog(client::Client& client, const LeaderEpochs& epochs,
-                                           const client::TopicPartition& where,
-                                           const client::CommittedOffset& committed) {
-  const auto current = epochs.find(where);
-  if (current == epochs.end()) return committed.offset;
-  const absl::StatusOr<int64_t> lowered = client::LowerToTruncation(
-      client, where, committed.offset, committed.leader_epoch.value_or(-1), current->second);
-  return lowered.ok() ? lowered : ErrorAbout(where.ToString(), lowered.status());
+// Lowers the offsets to where their logs were truncated, as `garam cluster recover` does. Nothing
+// could do that later, because a copy has other leader epochs.
+absl::Status LowerGroupOffsets(client::Client& client, const LeaderEpochs& epochs, Meter& meter,
+                               std::vector<Topic>& topics) {
+  for (const auto& [where, current_epoch] : epochs) {
+    Topic& topic = *FindByName(topics, where.topic);
+    const auto index = static_cast<size_t>(where.partition);
+    if (index >= topic.partitions.size()) return client::IncompleteResponse();
+    for (auto& [group, committed] : topic.partitions[index].groups) {
+      const absl::StatusOr<int64_t> lowered = client::LowerToTruncation(
+          client, where, committed.offset, committed.leader_epoch, current_epoch);
+      if (!lowered.ok()) return ErrorAbout(where.ToString(), lowered.status());
+      if (*lowered < committed.offset) meter.Warn(LoweredOffsetText(group, where, *lowered));
+      committed.offset = *lowered;
+    }
+  }
+  return absl::OkStatus();
 }
 
-// Without `epochs`, the offsets keep the epochs of their commits instead of being lowered.
 absl::Status ReadOffsetsOfGroup(client::Client& client, const client::GroupListing& group,
-                                const LeaderEpochs* epochs, Meter& meter,
                                 std::vector<Topic>& topics) {
   const bool is_share = group.type == "Share";
   const absl::StatusOr<client::CommittedOffsets> offsets =
@@ -141,39 +146,38 @@ absl::Status ReadOffsetsOfGroup(client::Client& client, const client::GroupListi
     if (is_share) {
       topic->share_groups.try_emplace(group.id);
       if (committed.offset >= 0) partition.share_starts[group.id] = committed.offset;
-    } else if (epochs == nullptr) {
+    } else {
       partition.groups[group.id] = {committed.offset, committed.metadata,
                                     std::max(committed.leader_epoch.value_or(0), 0)};
-    } else {
-      ASSIGN_OR_RETURN(const int64_t offset, OffsetInCurrentLog(client, *epochs, where, committed));
-      if (offset < committed.offset) {
-        meter.Warn(fmt::format(
-            "group {} gets offset {} in {}, where the log was truncated after its commit", group.id,
-            offset, where.ToString()));
-      }
-      partition.groups[group.id] = {offset, committed.metadata};
     }
   }
   return absl::OkStatus();
 }
 
+void ForgetCommitEpochs(std::vector<Topic>& topics) {
+  for (Topic& topic : topics) {
+    for (Partition& partition : topic.partitions) {
+      for (auto& [group, committed] : partition.groups) committed.leader_epoch = 0;
+    }
+  }
+}
+
 absl::Status ReadGroupOffsets(client::Client& client,
                               const std::vector<client::GroupListing>& groups,
-                              const std::vector<Topic>& earlier, const LeaderEpochs* epochs,
-                              Meter& meter, std::vector<Topic>& topics) {
+                              const std::vector<Topic>& earlier, std::vector<Topic>& topics) {
   std::map<std::string, std::string> unlisted_types;
   for (const std::string& id : GroupsOf(earlier)) unlisted_types[id] = "Consumer";
   for (const Topic& topic : earlier) {
     for (const auto& [id, configs] : topic.share_groups) unlisted_types[id] = "Share";
   }
   for (const client::GroupListing& group : groups) {
-    RETURN_IF_ERROR(ReadOffsetsOfGroup(client, group, epochs, meter, topics));
+    RETURN_IF_ERROR(ReadOffsetsOfGroup(client, group, topics));
     unlisted_types.erase(group.id);
   }
   // A user with few rights cannot see that a coordinator is missing. Other errors
   // mean that the group is deleted or hidden.
   for (const auto& [id, type] : unlisted_types) {
-    absl::Status status = ReadOffsetsOfGroup(client, {id, type, ""}, epochs, meter, topics);
+    absl::Status status = ReadOffsetsOfGroup(client, {id, type, ""}, topics);
     if (kafka::IsRetriable(client::CodeOf(status))) return status;
   }
   return absl::OkStatus();
@@ -204,6 +208,12 @@ absl::StatusOr<std::vector<std::string>> ListActiveGroups(
 }
 
 }  // namespace
+
+std::string LoweredOffsetText(const std::string& group, const client::TopicPartition& partition,
+                              int64_t offset) {
+  return fmt::format("group {} gets offset {} in {}, where the log was truncated after its commit",
+                     group, offset, partition.ToString());
+}
 
 absl::Status Source::ConfirmMetadata() {
   if (freshness_ == Freshness::kMayBeStale || !may_describe_cluster_) return absl::OkStatus();
@@ -244,10 +254,8 @@ absl::Status Source::ReadAvailableGroupOffsets(std::vector<Topic>& topics) {
         skip_if_unavailable(groups.ok() ? "groups without a coordinator" : "all groups", cause));
     if (!groups.ok()) return absl::OkStatus();
   }
-  const LeaderEpochs none;
   for (const client::GroupListing& group : *groups) {
-    RETURN_IF_ERROR(skip_if_unavailable("one group",
-                                        ReadOffsetsOfGroup(client_, group, &none, meter_, topics)));
+    RETURN_IF_ERROR(skip_if_unavailable("one group", ReadOffsetsOfGroup(client_, group, topics)));
   }
   return absl::OkStatus();
 }
@@ -282,10 +290,12 @@ absl::StatusOr<std::vector<Topic>> Source::DescribeWithGroups(const std::vector<
     ASSIGN_OR_RETURN(with_groups, ListMatchingTopics(client_, matches_, &epochs));
     if (freshness_ == Freshness::kMayBeStale) return ReadAvailableGroupOffsets(with_groups);
     ASSIGN_OR_RETURN(const auto groups, ListEveryGroup());
-    return ReadGroupOffsets(client_, groups, earlier, keeps_commit_epochs_ ? nullptr : &epochs,
-                            meter_, with_groups);
+    RETURN_IF_ERROR(ReadGroupOffsets(client_, groups, earlier, with_groups));
+    if (keeps_commit_epochs_) return absl::OkStatus();
+    return LowerGroupOffsets(client_, epochs, meter_, with_groups);
   };
   RETURN_IF_ERROR(ReadFromCoordinators(read));
+  if (!keeps_commit_epochs_) ForgetCommitEpochs(with_groups);
   // The offsets may depend on output in a topic or partition that was created in the meantime.
   ASSIGN_OR_RETURN(std::vector<Topic> topics, ListTopics());
   for (Topic& topic : topics) {

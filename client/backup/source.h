@@ -74,4 +74,7 @@ class Source {
   std::set<client::TopicPartition> skipped_;
 };
 
+std::string LoweredOffsetText(const std::string& group, const client::TopicPartition& partition,
+                              int64_t offset);
+
 }  // namespace garam::backup

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
 #include <vector>
 
 #include "client/core/client.h"
@@ -29,9 +30,18 @@ absl::StatusOr<std::vector<int64_t>> FindTruncations(Client& client,
                                                      const TopicPartition& partition,
                                                      int32_t earlier_epoch, int32_t later_epoch);
 
+struct EpochStart {
+  int32_t epoch = 0;
+  int64_t offset = 0;
+};
+
 // Lowers `offset` to the first truncation after `epoch`, which is -1 or 0 if it is unknown. A
 // client may commit an outdated epoch, so the ordinary elections that followed it do not count.
-// If the log has lost `epoch` altogether, the result is the log start offset.
+// If the log has lost `epoch` altogether, the result is the log start offset. `epochs` ascend, and
+// the first has the log start offset.
+int64_t LowerToTruncation(std::span<const EpochStart> epochs, int64_t offset, int32_t epoch);
+
+// The same with the epochs of the partition's leader.
 absl::StatusOr<int64_t> LowerToTruncation(Client& client, const TopicPartition& partition,
                                           int64_t offset, int32_t epoch, int32_t current_epoch);
 

@@ -169,6 +169,7 @@ boost::json::object ReportMissing(const backup::StoredCluster& cluster, int64_t 
     meter.Warn(fmt::format("topic {} was not tiered, so it lacks its {}", topic,
                            Counted(count, "offset")));
   }
+  for (const std::string& lowered : cluster.lowered_offsets) meter.Warn(lowered);
   if (cluster.has_stale_ends) {
     meter.Warn("a partition was unavailable for the snapshot, so the logs may lack more offsets");
   }

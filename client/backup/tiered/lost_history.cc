@@ -8,31 +8,16 @@
 #include "client/requests/truncation.h"
 
 namespace garam::backup {
-namespace {
-
-// As client::LowerToTruncation, which needs the partition's leader.
-int64_t OffsetInStoredLog(const std::vector<TermRow>& rows, const GroupOffset& committed) {
-  const int32_t epoch = committed.leader_epoch;
-  if (epoch <= 0) return committed.offset;
-  int32_t previous_epoch = epoch;
-  for (const TermRow& row : rows) {
-    if (client::MayBeTruncatedBetween(std::max(previous_epoch, epoch), row.term.value())) {
-      const bool is_epoch_lost = client::MayBeTruncatedBetween(previous_epoch, epoch);
-      return std::min(committed.offset, (is_epoch_lost ? rows.front() : row).first_offset.value());
-    }
-    previous_epoch = row.term.value();
-  }
-  return committed.offset;
-}
-
-}  // namespace
 
 void ForgetLostOffsets(const std::optional<TermRows>& epochs, Partition& partition) {
   const TermRow of_snapshot{Term(partition.end.leader_epoch), LogIndex(),
                             Offset(partition.start_offset)};
   const std::vector<TermRow> rows = epochs ? epochs->rows() : std::vector{of_snapshot};
+  std::vector<client::EpochStart> starts;
+  starts.reserve(rows.size());
+  for (const TermRow& row : rows) starts.push_back({row.term.value(), row.first_offset.value()});
   for (auto& [group, committed] : partition.groups) {
-    committed.offset = OffsetInStoredLog(rows, committed);
+    committed.offset = client::LowerToTruncation(starts, committed.offset, committed.leader_epoch);
   }
   // If the snapshot precedes an election, it applies only up to the first offset of the next epoch.
   const auto next =

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "client/backup/plan.h"
+#include "client/backup/source.h"
 #include "client/backup/tiered/lost_history.h"
 #include "client/backup/tiered/segment_reader.h"
 #include "client/backup/tiered/snapshots.h"
@@ -124,7 +125,13 @@ class StoredTopicPlanner {
       ASSIGN_OR_RETURN(const std::optional<TermRows> epochs, marker == listed.marker
                                                                  ? ReadEpochs(topic, listed, stored)
                                                                  : std::optional<TermRows>());
+      const std::map<std::string, GroupOffset> committed = partition.groups;
       ForgetLostOffsets(epochs, partition);
+      for (const auto& [group, kept] : partition.groups) {
+        if (kept == committed.at(group)) continue;
+        cluster_.lowered_offsets.push_back(
+            LoweredOffsetText(group, {topic.name, stored.partition}, kept.offset));
+      }
       std::vector<storage::RemoteSegment> own =
           SegmentsOfLog(topic, listed, *marker, epochs, stored);
       // The marker may lag, and disabling raises the log start offset without one.

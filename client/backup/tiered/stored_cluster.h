@@ -35,6 +35,8 @@ struct StoredCluster {
   std::vector<MissingOffsets> missing{};
   // A sentence for each missing or damaged object, which names it.
   std::vector<std::string> faults{};
+  // A sentence for each group offset that is lowered because its records were lost.
+  std::vector<std::string> lowered_offsets{};
   // The IDs of the topics that have records in the store, and are neither in the snapshot nor among
   // the renamed ones.
   std::vector<std::string> unknown_topics{};

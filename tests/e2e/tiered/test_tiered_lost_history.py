@@ -110,8 +110,9 @@ def test_a_group_offset_from_a_lost_history_is_lowered_although_the_partition_is
     two_replicas.keep_only(cluster, "jobs", 2)
     cluster[2].kill()
     store.await_snapshot()
-    store.restore(cluster, "copy")
+    warnings = store.restore(cluster, "copy")
     offset, _ = copies.committed(cluster, "workers", "copy")
+    assert f"group workers gets offset {offset} in jobs-0" in warnings
     assert [record[4].decode() for record in copies.read(cluster, "copy") if record[1] >= offset] == values
 
     for marker in store.root.glob("*/*/*/start-*"):
@@ -250,6 +251,14 @@ def test_local_segments_are_uploaded_again_if_a_recovery_loses_a_disabling(clust
           "remote.log.delete.on.disable=true")
     eventually(lambda: not any(store.root.glob("*/*/0/*")), what="the deletion of all objects")
     recover(cluster)
+    eventually(lambda: store.having("first"), what="the second upload")
+
+
+def test_a_new_leader_uploads_again_what_an_unfinished_disabling_has_deleted(cluster, store):
+    cluster.create_topic("jobs", 1, 3, TIERED)
+    store.upload(cluster, "first", "second", "third")
+    store.having("first")[0].unlink()
+    cluster[cluster.leaders("jobs")[0]].kill()
     eventually(lambda: store.having("first"), what="the second upload")
 
 
