@@ -8,6 +8,25 @@
 #include "common/status.h"
 
 namespace garam {
+namespace {
+
+// The partitions' shares rest on estimates, and the first batch can exceed its share. A client may
+// close the connection if a response exceeds its limit.
+void DropRecordsBeyond(size_t bytes_max, Fetch::Results& results) {
+  size_t total = 0;
+  for (absl::StatusOr<ReadResult>& result : results) {
+    if (!result.ok()) continue;
+    if (total > 0 && total + result->bytes > bytes_max) {
+      result->batches.clear();
+      result->range = nullptr;
+      result->bytes = 0;
+      result->aborted.clear();
+    }
+    total += result->bytes;
+  }
+}
+
+}  // namespace
 
 // The part of a fetch that lives on one shard. All but the constructor runs there.
 class Fetch::SubWait : public std::enable_shared_from_this<SubWait> {
@@ -302,6 +321,7 @@ void Fetch::Finish() {
   phase_ = Phase::kOver;
   CancelTimer();
   sub_waits_.clear();
+  DropRecordsBeyond(plan_.bytes_max, results_);
   Done done = std::move(done_);
   std::move(done)(std::move(results_));
 }

@@ -217,6 +217,22 @@ TEST_F(FetchTest, TheFirstBatchComesWholeEvenAboveEveryLimit) {
   EXPECT_THAT((*results_)[1]->batches, IsEmpty());
 }
 
+TEST_F(FetchTest, AFirstBatchAboveItsPartitionsLimitCountsWhollyAgainstTheTotal) {
+  for (const size_t bytes : {8000, 1500, 500}) {
+    auto partition = Add();
+    partition->Append(BatchOf(bytes));
+    Ask(partition, 0, 2000);
+  }
+  plan_.bytes_max = 9000;
+  Start();
+  Settle();
+  ASSERT_TRUE(results_.has_value());
+  EXPECT_THAT((*results_)[0]->batches, SizeIs(1));
+  EXPECT_THAT((*results_)[1]->batches, IsEmpty());
+  EXPECT_THAT((*results_)[2]->batches, SizeIs(1));
+  EXPECT_LE(BytesOf(0) + BytesOf(1) + BytesOf(2), 9000U);
+}
+
 TEST_F(FetchTest, AnEmptyPartitionLeavesTheWholeFirstBatchToTheNext) {
   auto empty = Add();
   auto full = Add();
