@@ -83,6 +83,12 @@ void KeepPortableConfigs(const Configs& own, const Configs& defaults, Topic& top
       topic.inherited.insert(*found);
     }
   }
+  if (!HasTrueConfig(topic, kTieringConfig)) return;
+  // Without these, all restored records would stay on the brokers' disks.
+  for (const auto& entry : defaults) {
+    if (entry.first.starts_with("local.retention.") && entry.second != "-2")
+      topic.inherited.insert(entry);
+  }
 }
 
 std::optional<int64_t> TombstoneRetentionMs(const Topic& topic) {

@@ -66,6 +66,17 @@ TEST(PlanConfigChangesTest, ATieredTopicDoesNotInheritCompaction) {
   EXPECT_THAT(PlanConfigChanges(topic, {}, own, {{"cleanup.policy", "delete"}}), IsEmpty());
 }
 
+TEST(PlanConfigChangesTest, OnlyATieredTopicInheritsTheLocalRetention) {
+  const auto changes_of = [](const Configs& own) {
+    Topic topic = TopicOf("t", 1);
+    KeepPortableConfigs(own, {{"local.retention.ms", "5"}}, topic);
+    return PlanConfigChanges(topic, {}, own, {{"local.retention.ms", "-2"}});
+  };
+  EXPECT_THAT(changes_of({{"remote.storage.enable", "true"}}),
+              testing::Contains(Pair("local.retention.ms", "5")));
+  EXPECT_THAT(changes_of({}), IsEmpty());
+}
+
 TEST(RenameTopicsTest, CanSwapNamesButNotMergeTopics) {
   const auto rename = [](const std::map<std::string, std::string>& renames) {
     std::vector<Topic> topics = {TopicOf("a", 1), TopicOf("b", 2), TopicOf("a@1", 3)};
