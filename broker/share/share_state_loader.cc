@@ -54,6 +54,12 @@ absl::StatusOr<Offset> FindCommonEnd(const Partition& partition, const FoundOffs
     common = std::min(common, here.end_offset);
     if (here.epoch == other.epoch && !Mutated(Mutation::kShareCutAtEpochStart)) break;
     common = std::min(common, other.first);
+    // A second loss may have brought back a history that differs from the group's at any offset.
+    if (&other == &epochs.back() && raft::LossBetween(here.epoch, other.epoch) &&
+        raft::LossBetween(other.epoch, log_end.leader_epoch)) {
+      ASSIGN_OR_RETURN(const EpochEnd start, partition.EndOfEpoch(Term(0), log_end.leader_epoch));
+      common = std::min(common, start.end_offset);
+    }
   }
   return common;
 }

@@ -135,9 +135,10 @@ absl::StatusOr<std::optional<backup::StoredCluster>> OpenIfTiered(
         id));
   }
   if (!cluster.faults.empty() && !options.allows_incomplete) {
-    return client::ErrorWithHint(cluster.faults.front(),
-                                 "Put missing or damaged objects back, leave their topics out with "
-                                 "--topic, or add --allow-incomplete.");
+    return client::ErrorWithHint(
+        cluster.faults.front(),
+        "Leave the topic out with --topic, or add --allow-incomplete. If objects "
+        "are missing or damaged, you can also put them back.");
   }
   if (with_records) RETURN_IF_ERROR(CheckHasMatchingTopic(cluster, options));
   return std::optional(std::move(cluster));
@@ -192,7 +193,7 @@ absl::Status CheckAllRestored(const backup::StoredCluster& cluster,
   if (!cluster.faults.empty()) {
     return client::ErrorWithHint(
         fmt::format("the restore is incomplete: {}", cluster.faults.front()),
-        "Everything else is restored and can be used. The warnings name all missing objects.");
+        "The other partitions are restored and can be used. The warnings name all faults.");
   }
   if (cluster.unknown_topics.empty() || options.is_selective) return absl::OkStatus();
   return client::ErrorWithHint(

@@ -23,7 +23,8 @@ void ForgetLostOffsets(const std::optional<TermRows>& epochs, Partition& partiti
   const auto next =
       std::ranges::upper_bound(rows, Term(partition.end.leader_epoch), {}, &TermRow::term);
   if (partition.end.leader_epoch <= 0 || next == rows.end()) return;
-  const int64_t kept_end = next->first_offset.value();
+  const int64_t kept_end =
+      client::LowerToTruncation(starts, next->first_offset.value(), partition.end.leader_epoch);
   const auto limit = [kept_end](int64_t& offset) { offset = std::min(offset, kept_end); };
   limit(partition.start_offset);
   limit(partition.end.offset);

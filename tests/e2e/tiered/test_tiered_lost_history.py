@@ -5,6 +5,7 @@ import shutil
 import pytest
 
 from support import copies, garam_tools, majority_loss, tiering, two_replicas
+from support import share_wire as share
 from support.cluster import eventually
 from support.copies import garam
 from tools.cluster import wire
@@ -121,10 +122,12 @@ def test_a_group_offset_from_a_lost_history_is_lowered_although_the_partition_is
     assert copies.committed(cluster, "workers", "incomplete")[0] <= offset
 
 
-def test_a_group_skips_no_record_if_a_second_election_brings_back_the_first_history(cluster, store):
+def test_a_group_skips_no_record_if_a_second_election_brings_back_the_first_history(make_cluster, store):
+    cluster = make_cluster(3, {**settings_of(store), **share.FAST_SETTINGS, "garam.remote.roll.ms": 1}).start()
     two_replicas.create(cluster, "jobs", [1, 2], unclean_leader_election_enable="true", **TIERED)
     copies.commit(cluster, "workers", "jobs", 0)
     cluster.wait_whole("__consumer_offsets")
+    share.alter_offsets(cluster, "queue", {"jobs": {0: 0}})
     cluster[2].kill()
     store.upload(cluster, "first-1", "first-2", "first-3")
     cluster[1].kill()
@@ -133,6 +136,7 @@ def test_a_group_skips_no_record_if_a_second_election_brings_back_the_first_hist
     store.upload(cluster, "second-1", "second-2")
     end, _, epoch, _ = max(store.having("second-2")).name.split("-", 3)
     copies.commit(cluster, "workers", "jobs", int(end), leader_epoch=int(epoch))
+    assert share.alter_offsets(cluster, "queue", {"jobs": {0: int(end)}})["error_code"] == 0
     cluster[2].kill()
     cluster[1].start()
     two_replicas.wait_leader(cluster, "jobs", 1)
@@ -145,6 +149,7 @@ def test_a_group_skips_no_record_if_a_second_election_brings_back_the_first_hist
     first = min(record[1] for record in copies.read(cluster, "jobs") if record[4] == b"first-1")
     for topic in "copy", "jobs":
         assert copies.committed(cluster, "workers", topic)[0] <= first, topic
+    eventually(lambda: share.offsets(cluster, "queue")["jobs", 0][0] <= first, what="the cut of the share group")
 
 
 def test_a_paused_leader_forgets_the_remote_records_of_its_lost_history(cluster, store):
