@@ -11,6 +11,9 @@
 namespace garam::storage {
 namespace {
 
+// Each step needs the blocking pool, and the partitions of a topic tend to need it at once. So
+// small steps grow faster.
+constexpr int64_t kSmallStepMax = 32 << 10;
 constexpr int64_t kReserveStepMax = 16 << 20;
 // Zeros cost a write of their own, and the sync that follows waits for it.
 constexpr int64_t kZeroStepMax = 1 << 20;
@@ -50,7 +53,7 @@ absl::Status SegmentFile::Reserve(int64_t end, bool zeroed) {
   if (zeroed) {
     ASSIGN_OR_RETURN(from, file->Size());
   }
-  step_ = std::min(step_ * 2, kReserveStepMax);
+  step_ = std::min(step_ * (step_ <= kSmallStepMax && !zeroed ? 4 : 2), kReserveStepMax);
   const int64_t ahead = zeroed ? from + step : end + step;
   absl::Status status = file->Allocate(from, std::max(end, ahead) - from);
   if (IsDiskFull(status)) {
