@@ -130,7 +130,7 @@ void RemoteBlocks::Complete(Entries::iterator at, const absl::StatusOr<BlockPtr>
   for (Done& done : waiters) std::move(done)(result);
 }
 
-// The window doubles whenever a reader reaches a block that has not arrived.
+// The window grows fourfold whenever a reader reaches a block that has not arrived.
 void RemoteBlocks::OnRead(const storage::Block& block, Offset next, bool may_repeat) {
   const Offset end = block.info().end;
   const auto at = entries_.find(end);
@@ -148,7 +148,7 @@ void RemoteBlocks::OnRead(const storage::Block& block, Offset next, bool may_rep
   if (next != end) return;
   const size_t window = Find(end) != nullptr
                             ? entry.window
-                            : std::clamp<size_t>(2 * entry.window, 2, kReadAheadBlocksMax);
+                            : std::clamp<size_t>(4 * entry.window, 2, kReadAheadBlocksMax);
   if (IsExpired(entry)) entries_.erase(at);
   ReadAhead(end, window, window);
 }
@@ -160,8 +160,8 @@ void RemoteBlocks::ReadAhead(Offset from, size_t count, size_t window) {
     from = at->first;
   }
   const MemoryBudget& memory = context_.remote->block_memory();
-  if (count == 0 || from >= context_.log().local_start_offset() || from >= context_.state()->end ||
-      memory.used() > memory.bytes_max() / 2 || std::exchange(is_finding_ahead_, true)) {
+  if (count == 0 || !IsRemoteOnly(from) || memory.used() > memory.bytes_max() / 2 ||
+      std::exchange(is_finding_ahead_, true)) {
     return;
   }
   index_.Find(from, [this, from, count, window](const absl::StatusOr<RemoteIndex::Segment>& found) {
@@ -176,8 +176,19 @@ void RemoteBlocks::ReadAhead(Offset from, size_t count, size_t window) {
       entries_[block.end].base = block.base;
       Download(*found, block, std::move(charge));
     }
+    if (window == kReadAheadBlocksMax) FindTrailerAhead(found->name.end);
     ReadAhead(from, count, window);
   });
+}
+
+// The read-ahead would otherwise wait for a trailer at the beginning of each segment.
+void RemoteBlocks::FindTrailerAhead(Offset offset) {
+  if (!IsRemoteOnly(offset) || std::exchange(trailer_ahead_, offset) == offset) return;
+  index_.Find(offset, [](const absl::StatusOr<RemoteIndex::Segment>& /*segment*/) {});
+}
+
+bool RemoteBlocks::IsRemoteOnly(Offset offset) const {
+  return offset < std::min(context_.log().local_start_offset(), context_.state()->end);
 }
 
 bool RemoteBlocks::IsExpired(const Entry& entry) const {

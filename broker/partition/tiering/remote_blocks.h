@@ -61,6 +61,8 @@ class RemoteBlocks {
   void OnDownloaded(Offset end, absl::StatusOr<storage::Block> block);
   void Complete(Entries::iterator at, const absl::StatusOr<BlockPtr>& result);
   void ReadAhead(Offset from, size_t count, size_t window);
+  void FindTrailerAhead(Offset offset);
+  bool IsRemoteOnly(Offset offset) const;
   bool IsExpired(const Entry& entry) const;
   void Trim();
 
@@ -68,6 +70,7 @@ class RemoteBlocks {
   RemoteIndex& index_;
   Entries entries_;
   bool is_finding_ahead_ = false;
+  Offset trailer_ahead_;  // The offset for which FindTrailerAhead has asked last.
   Alarm trim_;
   Lifetime lifetime_;
 };
