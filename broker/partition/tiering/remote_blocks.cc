@@ -6,7 +6,8 @@
 namespace garam {
 namespace {
 
-constexpr size_t kReadAheadBlocksMax = 16;
+constexpr size_t kReadAheadBlocksMin = 4;
+constexpr size_t kReadAheadBlocksMax = 24;
 constexpr Duration kBlockTrimInterval = Millis(250);
 // How long a block stays unused, before and after a reader has reached its end.
 constexpr Duration kBlockIdleMax = std::chrono::seconds(30);
@@ -130,7 +131,7 @@ void RemoteBlocks::Complete(Entries::iterator at, const absl::StatusOr<BlockPtr>
   for (Done& done : waiters) std::move(done)(result);
 }
 
-// The window grows fourfold whenever a reader reaches a block that has not arrived.
+// The window grows whenever a reader reaches a block that has not arrived.
 void RemoteBlocks::OnRead(const storage::Block& block, Offset next, bool may_repeat) {
   const Offset end = block.info().end;
   const auto at = entries_.find(end);
@@ -146,9 +147,8 @@ void RemoteBlocks::OnRead(const storage::Block& block, Offset next, bool may_rep
     if (IsExpired(before->second)) entries_.erase(before);
   }
   if (next != end) return;
-  const size_t window = Find(end) != nullptr
-                            ? entry.window
-                            : std::clamp<size_t>(4 * entry.window, 2, kReadAheadBlocksMax);
+  size_t window = entry.window;
+  if (Find(end) == nullptr) window = window == 0 ? kReadAheadBlocksMin : kReadAheadBlocksMax;
   if (IsExpired(entry)) entries_.erase(at);
   ReadAhead(end, window, window);
 }
