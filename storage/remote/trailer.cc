@@ -13,6 +13,18 @@ constexpr uint8_t kTrailerFormat = 1;
 
 }  // namespace
 
+BlockInfo JoinBlocks(const BlockInfo& first, const BlockInfo& second) {
+  const bool has_data = first.data_end > first.base;
+  return {.position = first.position,
+          .size = first.size + second.size,
+          .checksum = JoinCrc32c(first.checksum, second.checksum, second.size),
+          .base = first.base,
+          .end = second.end,
+          .data_end = second.data_end > second.base ? second.data_end : first.data_end,
+          .first_timestamp_ms = (has_data ? first : second).first_timestamp_ms,
+          .max_timestamp_ms = std::max(first.max_timestamp_ms, second.max_timestamp_ms)};
+}
+
 const BlockInfo& Trailer::BlockOf(Offset offset) const {
   return *std::ranges::upper_bound(blocks, offset, {}, &BlockInfo::end);
 }

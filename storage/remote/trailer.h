@@ -29,6 +29,9 @@ struct BlockInfo {
   friend bool operator==(const BlockInfo&, const BlockInfo&) = default;
 };
 
+// Describes two adjacent blocks as one. Their sizes must add up to less than 4 GiB.
+BlockInfo JoinBlocks(const BlockInfo& first, const BlockInfo& second);
+
 struct Trailer {
   // The block that has `offset`, which must be below the segment's end.
   const BlockInfo& BlockOf(Offset offset) const;

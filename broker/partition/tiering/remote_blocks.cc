@@ -8,6 +8,7 @@ namespace {
 
 constexpr size_t kReadAheadBlocksMin = 4;
 constexpr size_t kReadAheadBlocksMax = 24;
+constexpr size_t kJoinedBytesMax = 12 << 20;
 constexpr Duration kBlockTrimInterval = Millis(250);
 // How long a block stays unused, before and after a reader has reached its end.
 constexpr Duration kBlockIdleMax = std::chrono::seconds(30);
@@ -155,7 +156,8 @@ void RemoteBlocks::OnRead(const storage::Block& block, Offset next, bool may_rep
 
 // Read-ahead leaves half of the memory to the blocks that readers are waiting for.
 void RemoteBlocks::ReadAhead(Offset from, size_t count, size_t window) {
-  for (auto at = EntryOf(from); count > 0 && at != entries_.end(); at = EntryOf(from), --count) {
+  for (auto at = EntryOf(from); count > 0 && at != entries_.end(); at = EntryOf(from)) {
+    count -= std::min(count, at->second.blocks);
     at->second.window = std::max(at->second.window, window);
     from = at->first;
   }
@@ -167,18 +169,33 @@ void RemoteBlocks::ReadAhead(Offset from, size_t count, size_t window) {
   index_.Find(from, [this, from, count, window](const absl::StatusOr<RemoteIndex::Segment>& found) {
     is_finding_ahead_ = false;
     if (!found.ok()) return;  // The reader gets the error when it asks for this offset.
-    if (EntryOf(from) == entries_.end()) {
-      const storage::BlockInfo& block = found->trailer->BlockOf(from);
-      const auto next = entries_.upper_bound(from);
-      MemoryBudget::Charge charge;
-      if (next != entries_.end() && next->first <= block.end) return;
-      if (!context_.remote->block_memory().TryCharge(block.size, charge)) return;
-      entries_[block.end].base = block.base;
-      Download(*found, block, std::move(charge));
-    }
+    const bool may_join = window == kReadAheadBlocksMax;
+    if (EntryOf(from) == entries_.end() && !DownloadAhead(*found, from, may_join)) return;
     if (window == kReadAheadBlocksMax) FindTrailerAhead(found->name.end);
     ReadAhead(from, count, window);
   });
+}
+
+// Returns whether the download has begun. Two blocks in one request cost the store less.
+bool RemoteBlocks::DownloadAhead(const RemoteIndex::Segment& segment, Offset from, bool may_join) {
+  const auto next = entries_.upper_bound(from);
+  const bool is_last = next == entries_.end();
+  storage::BlockInfo block = segment.trailer->BlockOf(from);
+  if (!is_last && next->first <= block.end) return false;
+  size_t blocks = 1;
+  if (may_join && block.end < segment.name.end && IsRemoteOnly(block.end)) {
+    const storage::BlockInfo& second = segment.trailer->BlockOf(block.end);
+    const bool is_missing = is_last || second.end <= next->second.base;
+    if (is_missing && size_t{block.size} + second.size <= kJoinedBytesMax) {
+      block = storage::JoinBlocks(block, second);
+      ++blocks;
+    }
+  }
+  MemoryBudget::Charge charge;
+  if (!context_.remote->block_memory().TryCharge(block.size, charge)) return false;
+  entries_[block.end] = {.base = block.base, .blocks = blocks};
+  Download(segment, block, std::move(charge));
+  return true;
 }
 
 // The read-ahead would otherwise wait for a trailer at the beginning of each segment.

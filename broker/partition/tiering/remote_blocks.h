@@ -38,7 +38,8 @@ class RemoteBlocks {
  private:
   struct Entry {
     Offset base;
-    BlockPtr block{};  // Null until it is downloaded.
+    size_t blocks = 1;  // How many of the trailer's blocks are joined in `block`.
+    BlockPtr block{};   // Null until it is downloaded.
     std::vector<Done> waiters{};
     size_t window = 0;  // How many blocks to read ahead when a reader finishes this one.
     bool is_awaited = false;
@@ -61,6 +62,7 @@ class RemoteBlocks {
   void OnDownloaded(Offset end, absl::StatusOr<storage::Block> block);
   void Complete(Entries::iterator at, const absl::StatusOr<BlockPtr>& result);
   void ReadAhead(Offset from, size_t count, size_t window);
+  bool DownloadAhead(const RemoteIndex::Segment& segment, Offset from, bool may_join);
   void FindTrailerAhead(Offset offset);
   bool IsRemoteOnly(Offset offset) const;
   bool IsExpired(const Entry& entry) const;

@@ -52,6 +52,20 @@ def await_storage_error(cluster, offset):
     eventually(fails, 60, "KAFKA_STORAGE_ERROR")
 
 
+def test_a_consumer_of_a_slow_store_gets_two_blocks_per_request_and_all_before_a_damaged_one(make_cluster, store):
+    cluster = make_cluster(1, {**tiering.PROMPT, **store.settings(), "garam.remote.block.bytes": 256,
+                               "garam.http.listener": f"{HOST}:{free_ports(1)[0]}"}).start()
+    cluster.create_topic(TOPIC, 1, configs=TIERED)
+    tiering.write(cluster, TOPIC, range(125))
+    tiering.await_local_start(cluster, TOPIC, 100)
+    key = tiering.segments_in(store.keys())[9]
+    store.corrupt(key, store.objects[key].index(b"95:..."))
+    store.delay = 0.3
+    assert tiering.read(cluster, TOPIC, 95) == list(range(95))
+    assert metric(cluster, "kafka_server_brokertopicmetrics_remotefetchrequests_total") < 95
+    await_storage_error(cluster, 95)
+
+
 @pytest.mark.parametrize("fault", ["down", "wrong key"])
 def test_producers_continue_and_consumers_keep_their_position(alone, store, fault):
     if fault == "down":

@@ -17,5 +17,17 @@ TEST(Crc32cTest, ContinuesFromASeed) {
   EXPECT_EQ(Crc32c(""), 0u);
 }
 
+TEST(Crc32cTest, JoinedChecksumsEqualThatOfTheWhole) {
+  std::string whole;
+  for (int i = 0; i < 20'000; ++i) whole += std::to_string(i);
+  const std::string_view bytes = whole;
+  for (const size_t cut : {size_t{0}, size_t{1}, size_t{4097}, bytes.size() - 1, bytes.size()}) {
+    EXPECT_EQ(
+        JoinCrc32c(Crc32c(bytes.substr(0, cut)), Crc32c(bytes.substr(cut)), bytes.size() - cut),
+        Crc32c(bytes))
+        << cut;
+  }
+}
+
 }  // namespace
 }  // namespace garam
