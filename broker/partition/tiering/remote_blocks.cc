@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/partition/tiering/read_ahead.h"
+
 namespace garam {
 namespace {
 
-constexpr size_t kReadAheadBlocksMin = 4;
-constexpr size_t kReadAheadBlocksMax = 24;
 constexpr size_t kJoinedBytesMax = 12 << 20;
 constexpr Duration kBlockTrimInterval = Millis(250);
 // How long a block stays unused, before and after a reader has reached its end.
@@ -132,7 +132,6 @@ void RemoteBlocks::Complete(Entries::iterator at, const absl::StatusOr<BlockPtr>
   for (Done& done : waiters) std::move(done)(result);
 }
 
-// The window grows whenever a reader reaches a block that has not arrived.
 void RemoteBlocks::OnRead(const storage::Block& block, Offset next, bool may_repeat) {
   const Offset end = block.info().end;
   const auto at = entries_.find(end);
@@ -148,8 +147,8 @@ void RemoteBlocks::OnRead(const storage::Block& block, Offset next, bool may_rep
     if (IsExpired(before->second)) entries_.erase(before);
   }
   if (next != end) return;
-  size_t window = entry.window;
-  if (Find(end) == nullptr) window = window == 0 ? kReadAheadBlocksMin : kReadAheadBlocksMax;
+  const size_t window =
+      NextReadAhead(entry.window, entry.used_at - entry.loaded_at, Find(end) != nullptr);
   if (IsExpired(entry)) entries_.erase(at);
   ReadAhead(end, window, window);
 }
@@ -182,17 +181,19 @@ bool RemoteBlocks::DownloadAhead(const RemoteIndex::Segment& segment, Offset fro
   const bool is_last = next == entries_.end();
   storage::BlockInfo block = segment.trailer->BlockOf(from);
   if (!is_last && next->first <= block.end) return false;
+  MemoryBudget& memory = context_.remote->block_memory();
   size_t blocks = 1;
   if (may_join && block.end < segment.name.end && IsRemoteOnly(block.end)) {
     const storage::BlockInfo& second = segment.trailer->BlockOf(block.end);
     const bool is_missing = is_last || second.end <= next->second.base;
-    if (is_missing && size_t{block.size} + second.size <= kJoinedBytesMax) {
+    const size_t bytes = size_t{block.size} + second.size;
+    if (is_missing && bytes <= kJoinedBytesMax && memory.used() + bytes <= memory.bytes_max() / 2) {
       block = storage::JoinBlocks(block, second);
       ++blocks;
     }
   }
   MemoryBudget::Charge charge;
-  if (!context_.remote->block_memory().TryCharge(block.size, charge)) return false;
+  if (!memory.TryCharge(block.size, charge)) return false;
   entries_[block.end] = {.base = block.base, .blocks = blocks};
   Download(segment, block, std::move(charge));
   return true;
