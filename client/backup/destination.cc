@@ -57,11 +57,6 @@ bool IsRejectedConfig(const absl::Status& status) {
   return code == kafka::ErrorCode::kInvalidConfig || code == kafka::ErrorCode::kUnsupportedVersion;
 }
 
-// The keys that have an effect only in a tiered topic.
-bool DependsOnTiering(const std::string& key) {
-  return key != kTieringConfig && (key.starts_with("local.") || key.starts_with("remote."));
-}
-
 // The order in which single changes are valid: the local retention must not exceed the total one.
 int StageOfChange(const client::ConfigChange& change) {
   if (change.name == kTieringConfig) return 1;

@@ -35,9 +35,7 @@ absl::Status SourceIsActive(const std::string& message, std::string_view advice)
 
 // A group that has a valid offset below `offset`.
 std::optional<std::string> GroupBelow(const Partition& partition, int64_t offset) {
-  std::map<std::string, int64_t> positions = partition.share_starts;
-  for (const auto& [id, committed] : partition.groups) positions[id] = committed.offset;
-  for (const auto& [id, position] : positions) {
+  for (const auto& [id, position] : GroupPositionsOf(partition)) {
     if (position >= partition.start_offset && position < offset) return id;
   }
   return std::nullopt;
@@ -54,6 +52,12 @@ std::set<std::string> GroupsOf(const std::vector<Topic>& topics) {
     }
   }
   return groups;
+}
+
+std::map<std::string, int64_t> GroupPositionsOf(const Partition& partition) {
+  std::map<std::string, int64_t> positions = partition.share_starts;
+  for (const auto& [id, committed] : partition.groups) positions[id] = committed.offset;
+  return positions;
 }
 
 void RemoveGroups(std::vector<Topic>& topics) {
@@ -98,6 +102,10 @@ std::optional<int64_t> TombstoneRetentionMs(const Topic& topic) {
   const bool compacts = configs["cleanup.policy"].find("compact") != std::string::npos &&
                         ParseNumber(configs["delete.retention.ms"], retention_ms);
   return compacts ? std::optional(retention_ms) : std::nullopt;
+}
+
+bool DependsOnTiering(const std::string& key) {
+  return key != kTieringConfig && (key.starts_with("local.") || key.starts_with("remote."));
 }
 
 bool HasTrueConfig(const Topic& topic, const std::string& key) {
@@ -195,6 +203,12 @@ std::map<std::string, std::optional<std::string>> PlanConfigChanges(const Topic&
   if (HasTrueConfig(topic, kTieringConfig)) inherited["cleanup.policy"] = "delete";
   for (const auto& [key, value] : inherited) {
     if (!HasValue(defaults, key, value)) wanted.emplace(key, value);
+  }
+  // Such a key would have no effect, and would end the destination's rollback.
+  if (HasValue(overrides, kTieringConfig, "false")) {
+    std::erase_if(wanted, [&](const auto& entry) {
+      return DependsOnTiering(entry.first) && !overrides.contains(entry.first);
+    });
   }
   std::map<std::string, std::optional<std::string>> changes;
   for (const auto& [key, value] : wanted) {

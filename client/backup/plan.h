@@ -21,6 +21,8 @@ namespace garam::backup {
 
 // The ids of the groups that have offsets in `topics`, and of the share groups that read them.
 std::set<std::string> GroupsOf(const std::vector<Topic>& topics);
+// The offsets of the groups and the start offsets of the share groups, by group ID.
+std::map<std::string, int64_t> GroupPositionsOf(const Partition& partition);
 void RemoveGroups(std::vector<Topic>& topics);
 
 // The value of garam.restore.id, or empty.
@@ -35,6 +37,8 @@ std::optional<int64_t> TombstoneRetentionMs(const Topic& topic);
 inline constexpr char kTieringConfig[] = "remote.storage.enable";
 // Whether the topic's own configuration has `key` with the value true.
 bool HasTrueConfig(const Topic& topic, const std::string& key);
+// Whether the key has an effect only in a tiered topic.
+bool DependsOnTiering(const std::string& key);
 
 // ---- Backup
 

@@ -8,8 +8,9 @@
 #include "client/requests/truncation.h"
 
 namespace garam::backup {
+namespace {
 
-void ForgetLostOffsets(const std::optional<TermRows>& epochs, Partition& partition) {
+void LowerLostOffsets(const std::optional<TermRows>& epochs, Partition& partition) {
   const TermRow of_snapshot{Term(partition.end.leader_epoch), LogIndex(),
                             Offset(partition.start_offset)};
   const std::vector<TermRow> rows = epochs ? epochs->rows() : std::vector{of_snapshot};
@@ -31,6 +32,17 @@ void ForgetLostOffsets(const std::optional<TermRows>& epochs, Partition& partiti
   limit(partition.uploaded_end);
   for (auto& [group, committed] : partition.groups) limit(committed.offset);
   for (auto& [group, start] : partition.share_starts) limit(start);
+}
+
+}  // namespace
+
+std::map<std::string, int64_t> ForgetLostOffsets(const std::optional<TermRows>& epochs,
+                                                 Partition& partition) {
+  const std::map<std::string, int64_t> before = GroupPositionsOf(partition);
+  LowerLostOffsets(epochs, partition);
+  std::map<std::string, int64_t> lowered = GroupPositionsOf(partition);
+  std::erase_if(lowered, [&](const auto& each) { return each.second == before.at(each.first); });
+  return lowered;
 }
 
 bool PrecedesLoss(const storage::StartMarker& marker, const Partition& partition) {

@@ -4,7 +4,9 @@
 // Threads: any; pure.
 #pragma once
 
+#include <map>
 #include <optional>
+#include <string>
 
 #include "client/backup/topic.h"
 #include "common/types/term_rows.h"
@@ -14,7 +16,9 @@ namespace garam::backup {
 
 // Lowers the snapshot's offsets to where the log with `epochs` differs from the one they refer to.
 // Without `epochs`, a group's offset from before a loss becomes the log start offset.
-void ForgetLostOffsets(const std::optional<TermRows>& epochs, Partition& partition);
+// Returns the new offsets of the groups and share groups that it has moved.
+std::map<std::string, int64_t> ForgetLostOffsets(const std::optional<TermRows>& epochs,
+                                                 Partition& partition);
 
 // Whether the log may have lost records between the marker's epoch and the snapshot.
 bool PrecedesLoss(const storage::StartMarker& marker, const Partition& partition);

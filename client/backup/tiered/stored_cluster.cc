@@ -125,12 +125,9 @@ class StoredTopicPlanner {
       ASSIGN_OR_RETURN(const std::optional<TermRows> epochs, marker == listed.marker
                                                                  ? ReadEpochs(topic, listed, stored)
                                                                  : std::optional<TermRows>());
-      const std::map<std::string, GroupOffset> committed = partition.groups;
-      ForgetLostOffsets(epochs, partition);
-      for (const auto& [group, kept] : partition.groups) {
-        if (kept == committed.at(group)) continue;
+      for (const auto& [group, offset] : ForgetLostOffsets(epochs, partition)) {
         cluster_.lowered_offsets.push_back(
-            LoweredOffsetText(group, {topic.name, stored.partition}, kept.offset));
+            LoweredOffsetText(group, {topic.name, stored.partition}, offset));
       }
       std::vector<storage::RemoteSegment> own =
           SegmentsOfLog(topic, listed, *marker, epochs, stored);

@@ -77,6 +77,15 @@ TEST(PlanConfigChangesTest, OnlyATieredTopicInheritsTheLocalRetention) {
   EXPECT_THAT(changes_of({}), IsEmpty());
 }
 
+TEST(PlanConfigChangesTest, ATopicThatIsRestoredWithoutTieringGetsNoKeyOfTiering) {
+  Topic topic = TopicOf("t", 1);
+  KeepPortableConfigs({{"remote.storage.enable", "true"}, {"local.retention.bytes", "7"}},
+                      {{"local.retention.ms", "5"}}, topic);
+  EXPECT_THAT(PlanConfigChanges(topic, {{"remote.storage.enable", "false"}}, {},
+                                {{"cleanup.policy", "delete"}}),
+              ElementsAre(Pair("remote.storage.enable", "false")));
+}
+
 TEST(RenameTopicsTest, CanSwapNamesButNotMergeTopics) {
   const auto rename = [](const std::map<std::string, std::string>& renames) {
     std::vector<Topic> topics = {TopicOf("a", 1), TopicOf("b", 2), TopicOf("a@1", 3)};
