@@ -168,9 +168,9 @@ void RemoteBlocks::ReadAhead(Offset from, size_t count, size_t window) {
   index_.Find(from, [this, from, count, window](const absl::StatusOr<RemoteIndex::Segment>& found) {
     is_finding_ahead_ = false;
     if (!found.ok()) return;  // The reader gets the error when it asks for this offset.
-    const bool may_join = window == kReadAheadBlocksMax;
-    if (EntryOf(from) == entries_.end() && !DownloadAhead(*found, from, may_join)) return;
-    if (window == kReadAheadBlocksMax) FindTrailerAhead(found->name.end);
+    const bool is_fast = window == kReadAheadBlocksMax;
+    if (EntryOf(from) == entries_.end() && !DownloadAhead(*found, from, is_fast)) return;
+    if (is_fast) FindTrailerAhead(found->name.end);
     ReadAhead(from, count, window);
   });
 }
