@@ -164,6 +164,10 @@ absl::Status TopicAuthorizationError(std::string_view topic) {
                     fmt::format("Not authorized to access topics: [{}]", topic));
 }
 
+absl::Status InvalidTopicError(std::string_view topic) {
+  return KafkaError(ErrorCode::kInvalidTopicException, fmt::format("Invalid topics: [{}]", topic));
+}
+
 bool IsAuthenticationError(const absl::Status& status) {
   const ErrorCode code = CodeOf(status);
   return code == ErrorCode::kSaslAuthenticationFailed ||

@@ -20,6 +20,8 @@ absl::Status TlsError(std::string_view message);
 
 // The error of Kafka's clients for a topic that the ACLs deny.
 absl::Status TopicAuthorizationError(std::string_view topic);
+// The error of Kafka's clients for a name that no topic can have.
+absl::Status InvalidTopicError(std::string_view topic);
 
 // Whether a certificate or a login was rejected, or the listener has another security protocol. The
 // message of such an error includes the remedy.

@@ -6,6 +6,7 @@
 
 #include "absl/strings/ascii.h"
 #include "client/browse/binary_headers.h"
+#include "client/core/topic_name.h"
 #include "common/text/numbers.h"
 
 namespace garam::dead_letters {
@@ -140,14 +141,6 @@ Convention LastConvention(const std::vector<Header>& headers) {
   return Convention::kNone;
 }
 
-bool IsTopicName(std::string_view name) {
-  constexpr size_t kTopicNameMax = 249;
-  const auto is_legal = [](char each) {
-    return absl::ascii_isalnum(each) || each == '.' || each == '_' || each == '-';
-  };
-  return !name.empty() && name.size() <= kTopicNameMax && std::ranges::all_of(name, is_legal);
-}
-
 template <class Number>
 std::optional<Number> PositionIn(const Header& header, Field field) {
   int64_t number = -1;
@@ -227,7 +220,7 @@ Failure FailureOf(const std::vector<Header>& headers) {
       case Field::kOther:
         break;
       case Field::kTopic:
-        if (!std::exchange(has_topic, true) && IsTopicName(text)) failure.topic = text;
+        if (!std::exchange(has_topic, true) && client::IsTopicName(text)) failure.topic = text;
         break;
       case Field::kBinaryPartition:
       case Field::kPartition:

@@ -11,6 +11,7 @@
 
 #include "client/core/errors.h"
 #include "client/core/record_clients.h"
+#include "client/core/topic_name.h"
 #include "client/rdkafka/handle.h"
 #include "client/rdkafka/start_offsets.h"
 #include "client/rdkafka/subscription.h"
@@ -30,11 +31,13 @@ constexpr milliseconds kCloseTimeout{5000};
 // learns with its next heartbeat.
 constexpr milliseconds kSecondRebalanceTimeout{10'000};
 constexpr int kClosePollMs = 5;
+constexpr int kLeadersTimeoutMs = 100;
 // A tenth of the limits of librdkafka's queue of fetched records.
 constexpr size_t kRecordsPerFetchWakeUp = 10'000;
 constexpr size_t kBytesPerFetchWakeUp = 6 << 20;
 
 static_assert(kFromBeginning == RD_KAFKA_OFFSET_BEGINNING && kFromBeginning == client::kEarliest);
+static_assert(kFromEnd == RD_KAFKA_OFFSET_END && kFromEnd == client::kLatest);
 
 std::span<rd_kafka_topic_partition_t> ElementsOf(const rd_kafka_topic_partition_list_t& list) {
   return {list.elems, static_cast<size_t>(list.cnt)};
@@ -47,11 +50,6 @@ struct DestroyMessage {
 std::optional<std::string_view> View(const void* bytes, size_t size) {
   if (bytes == nullptr) return std::nullopt;
   return std::string_view(static_cast<const char*>(bytes), size);
-}
-
-int64_t NativeOffset(int64_t offset) {
-  if (offset >= 0) return offset;
-  return offset == kFromBeginning ? RD_KAFKA_OFFSET_BEGINNING : RD_KAFKA_OFFSET_END;
 }
 
 // True for errors from which the consumer may recover without help.
@@ -122,13 +120,17 @@ class NativeConsumer final : public Consumer, private HandleOwner {
     const PartitionList list(rd_kafka_topic_partition_list_new(static_cast<int>(positions.size())));
     StartOffsets::Offsets given;
     for (const auto& [topic, partition, offset] : positions) {
-      rd_kafka_topic_partition_list_add(list.get(), topic.c_str(), partition)->offset =
-          NativeOffset(offset);
-      if (offset >= 0) given[{topic, partition}] = offset;
+      // librdkafka would wait for such a topic, or crash if the name is very long.
+      if (!client::IsTopicName(topic)) return client::InvalidTopicError(topic);
+      rd_kafka_topic_partition_list_add(list.get(), topic.c_str(), partition)->offset = offset;
+      given[{topic, partition}] = offset;
     }
     uses_group_ = settings_.commits;
-    SetOffsets(starts_->Find(given), *list);  // Resets offsets that are out of range.
-    return StatusOf(rd_kafka_assign(handle_.get(), list.get()));
+    ASSIGN_OR_RETURN(const StartOffsets::Offsets found, starts_->FindGiven(given));
+    SetOffsets(found, *list);
+    RETURN_IF_ERROR(StatusOf(rd_kafka_assign(handle_.get(), list.get())));
+    RequestLeaders();
+    return absl::OkStatus();
   }
 
   absl::StatusOr<const client::Record*> Poll(milliseconds timeout) override {
@@ -172,6 +174,16 @@ class NativeConsumer final : public Consumer, private HandleOwner {
   }
 
  private:
+  // If librdkafka was connected before an assignment, it requests the metadata of the new topics
+  // only with its next periodic check, up to a second later. That check also follows an error here.
+  void RequestLeaders() {
+    const rd_kafka_metadata_t* metadata = nullptr;
+    if (rd_kafka_metadata(handle_.get(), /*all_topics=*/0, nullptr, &metadata, kLeadersTimeoutMs) ==
+        RD_KAFKA_RESP_ERR_NO_ERROR) {
+      rd_kafka_metadata_destroy(metadata);
+    }
+  }
+
   // librdkafka reports an end only after an empty fetch, which a busy partition never has. This is
   // true once for each partition, after the last record below its first known high watermark.
   bool HasReadFirstEnd() {

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
+#include "client/core/errors.h"
 #include "client/requests/offsets.h"
+#include "proto/kafka/metadata.h"
 
 namespace garam::rdkafka {
 
@@ -29,6 +31,29 @@ StartOffsets::Offsets StartOffsets::Find(const Offsets& committed) {
   Offsets offsets = List(from_beginning, client::kEarliest);
   for (const auto& partition : from_beginning) offsets.emplace(partition, client::kEarliest);
   offsets.merge(List(from_end, client::kLatest));
+  return offsets;
+}
+
+absl::StatusOr<StartOffsets::Offsets> StartOffsets::FindGiven(const Offsets& given) {
+  std::vector<std::string> topics;
+  Offsets exact;
+  std::map<int64_t, Partitions> by_time;
+  for (const auto& [partition, offset] : given) {
+    if (topics.empty() || topics.back() != partition.topic) topics.push_back(partition.topic);
+    if (offset >= 0) {
+      exact[partition] = offset;
+    } else {
+      by_time[offset].push_back(partition);
+    }
+  }
+  Offsets offsets = Find(exact);  // It resets those that are out of range.
+  const absl::StatusOr<kafka::MetadataResponse> metadata = client_.Metadata(&topics);
+  if (!metadata.ok()) return offsets;
+  for (const auto& topic : metadata->topics) {
+    if (topic.error_code != kafka::ErrorCode::kTopicAuthorizationFailed) continue;
+    return client::TopicAuthorizationError(topic.name.value_or(""));
+  }
+  for (const auto& [time, partitions] : by_time) offsets.merge(List(partitions, time));
   return offsets;
 }
 

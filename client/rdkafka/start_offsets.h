@@ -4,7 +4,7 @@
 //
 // Threads:   one.
 // Ownership: the client and the clock must outlive it.
-// Errors:    none. If a partition's leader does not respond, librdkafka resets its offset later.
+// Errors:    if a partition's leader does not respond, librdkafka resets its offset later.
 #pragma once
 
 #include <cstdint>
@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/status/statusor.h"
 #include "client/core/client.h"
 #include "client/core/record.h"
 #include "client/rdkafka/settings.h"
@@ -36,6 +37,12 @@ class StartOffsets {
   // `committed` has each newly assigned partition, with a negative offset if none is committed. The
   // result has the partitions whose offset is reset, with an offset or client::kEarliest.
   Offsets Find(const Offsets& committed);
+
+  // `given` has an offset, client::kEarliest or client::kLatest for each partition that is assigned
+  // without a group. The result has the offsets that replace them. librdkafka would look up either
+  // end of a log only after 500 ms, and so skip the records that are written meanwhile.
+  // Fails if the ACLs deny a topic, which librdkafka does not report for such a partition.
+  absl::StatusOr<Offsets> FindGiven(const Offsets& given);
 
   // With by_duration, a partition whose offset was not found is read from its beginning. True for
   // its records before the first one that is recent enough.

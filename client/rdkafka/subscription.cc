@@ -98,8 +98,7 @@ absl::Status Subscription::RefreshMissing() {
     if (status.ok()) {
       found.push_back(topic.name.value_or(""));
     } else if (topic.error_code == kafka::ErrorCode::kInvalidTopicException) {
-      return client::KafkaError(topic.error_code,
-                                fmt::format("Invalid topics: [{}]", topic.name.value_or("")));
+      return client::InvalidTopicError(topic.name.value_or(""));
     } else if (!kafka::IsRetriable(topic.error_code)) {
       owner_.OnError({}, fmt::format("Topic {} cannot be created: {}", topic.name.value_or(""),
                                      std::string(status.message())));

@@ -160,7 +160,7 @@ void ApplyShareMetadata(const kafka::MetadataResponse& metadata, ShareConsumerSt
     if (topic.error_code == ErrorCode::kTopicAuthorizationFailed) {
       state.Fail(TopicAuthorizationError(name));
     } else if (topic.error_code == ErrorCode::kInvalidTopicException) {
-      state.Fail(KafkaError(topic.error_code, fmt::format("Invalid topics: [{}]", name)));
+      state.Fail(InvalidTopicError(name));
     } else if (topic.error_code == ErrorCode::kUnknownTopicOrPartition) {
       state.Warn(fmt::format("The topic {} does not exist yet.", name));
     }

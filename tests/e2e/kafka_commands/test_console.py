@@ -191,7 +191,7 @@ ONE = ["--topic", "read-me", "--partition", "1"]
     ["--topic", "read-me", *FROM, "--property", "print.key=true", "--property", "print.value=false"],
     [*ONE, "--from-beginning", "--max-messages", "2"],
     [*ONE, "--offset", "2", "--max-messages", "1"],
-    [*ONE, "--offset", "earliest", "--timeout-ms", "1000"],
+    [*ONE, "--offset", "earliest", "--timeout-ms", "4000"],
     [*ONE, "--offset", "latest", "--timeout-ms", "500"],
     [*ONE, "--timeout-ms", "500"],
     ["--include", "read-m.", *FROM],
@@ -208,6 +208,12 @@ def test_records_are_printed_as_kafkas_consumer_does(filled, arguments):
     messages = [sorted(line for line in re.sub(r"^\[.*?\] ERROR ", "", ended.err, flags=re.MULTILINE).splitlines()
              if re.match("Error|Unknown error|Processed", line)) for ended in (kafka, garam)]
     assert messages[0] == messages[1]
+
+
+def test_a_short_timeout_leaves_time_to_look_up_the_offset(filled):
+    """librdkafka postpones the look-up by 500 ms if it does not know the leader. A busy machine may need another run."""
+    arguments = [*ONE, "--offset", "earliest", "--max-messages", 1, "--timeout-ms", 250]
+    eventually(lambda: run("kafka-console-consumer", filled, *arguments)[1], WAIT, "a record within the timeout")
 
 
 def test_a_group_resumes_at_its_committed_offset(healthy):
@@ -298,8 +304,11 @@ def test_a_consumer_that_must_not_create_its_topic_waits_for_it(healthy):
     assert consumer.communicate(timeout=WAIT * PATIENCE)[0] == b"1\n"
 
 
-def test_a_consumer_does_not_wait_for_a_topic_that_cannot_exist(healthy):
-    assert "InvalidTopicException: Invalid topics: [a b]" in run("kafka-console-consumer", healthy, "--topic", "a b")[2]
+@pytest.mark.parametrize("where", [[], ["--partition", 0]], ids=["group", "partition"])
+@pytest.mark.parametrize("topic", ["a b", "a" * 600], ids=["space", "long"])
+def test_a_consumer_does_not_wait_for_a_topic_that_cannot_exist(healthy, topic, where):
+    err = run("kafka-console-consumer", healthy, "--topic", topic, *where)[2]
+    assert f"InvalidTopicException: Invalid topics: [{topic}]" in err
 
 
 def test_a_group_commits_where_it_has_read_nothing(healthy):

@@ -215,6 +215,13 @@ def test_the_views_work_without_a_right_on_the_cluster(security, admin):
     assert "may not describe all topics" in run("cluster", "drain", 1, env=grace, code=1).stderr
 
 
+def test_a_consumer_of_one_partition_reports_a_denied_topic(security, admin):
+    file = new_user(security, admin, "heidi")["GARAM_COMMAND_CONFIG"]
+    ended = garam_tools.call("kafka-console-consumer", security.cluster.bootstrap(), "--command-config", file,
+                             "--topic", "orders", "--partition", 0, "--timeout-ms", 5000)
+    assert "Not authorized to access topics: [orders]" in ended.err
+
+
 def test_a_missing_login_names_the_option(security):
     ended = run("topic", "list", env=environment(security.cluster, ""), code=1)
     assert "security.protocol" in ended.stderr and "--command-config" in ended.stderr

@@ -67,6 +67,17 @@ TEST_F(StartOffsetsTest, LeavesAPartitionWithoutALeaderToLibrdkafka) {
   EXPECT_EQ(With({}).Find({{{"t", 0}, -1}, {{"t", 2}, -1}}), At(0, 20));
 }
 
+TEST_F(StartOffsetsTest, LooksUpAGivenEndOfTheLogWhateverTheStrategyIs) {
+  for (const Reset reset : {Reset::kNone, Reset::kEarliest, Reset::kLatest, Reset::kByDuration}) {
+    StartOffsets starts = With({.reset = reset});
+    EXPECT_EQ(starts.FindGiven(At(0, client::kEarliest)).value(), At(0, 10));
+    EXPECT_EQ(starts.FindGiven(At(0, client::kLatest)).value(), At(0, 20));
+    EXPECT_EQ(starts.FindGiven(At(0, 12)).value(), Offsets());
+    EXPECT_EQ(starts.FindGiven(At(2, client::kLatest)).value(), Offsets()) << "it has no leader";
+  }
+  EXPECT_EQ(Since(std::chrono::seconds(5)).FindGiven(At(0, 9)).value(), At(0, 15));
+}
+
 TEST_F(StartOffsetsTest, ReadsANewTopicFromItsBeginningOnce) {
   StartOffsets starts = With({.commits = false});
   EXPECT_FALSE(starts.AreNeeded());
