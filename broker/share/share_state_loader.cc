@@ -49,19 +49,20 @@ absl::StatusOr<Offset> FindCommonEnd(const Partition& partition, const FoundOffs
   }
   const bool is_unknown = epochs.front().epoch == Term(0);
   if (is_unknown) return FindFirstLoss(partition, log_end, epochs.back().epoch);
+  EpochEnd here;
   for (const EpochStart& other : epochs) {
-    ASSIGN_OR_RETURN(const EpochEnd here, partition.EndOfEpoch(other.epoch, log_end.leader_epoch));
+    ASSIGN_OR_RETURN(here, partition.EndOfEpoch(other.epoch, log_end.leader_epoch));
     common = std::min(common, here.end_offset);
-    if (here.epoch == other.epoch && !Mutated(Mutation::kShareCutAtEpochStart)) break;
+    if (here.epoch == other.epoch && !Mutated(Mutation::kShareCutAtEpochStart)) return common;
     common = std::min(common, other.first);
-    // A second loss may have brought back a history that differs from the group's at any offset.
-    if (&other == &epochs.back() && raft::LossBetween(here.epoch, other.epoch) &&
-        raft::LossBetween(other.epoch, log_end.leader_epoch)) {
-      ASSIGN_OR_RETURN(const EpochEnd start, partition.EndOfEpoch(Term(0), log_end.leader_epoch));
-      common = std::min(common, start.end_offset);
-    }
   }
-  return common;
+  const Term oldest = epochs.back().epoch;
+  if (!raft::LossBetween(here.epoch, oldest) || !raft::LossBetween(oldest, log_end.leader_epoch)) {
+    return common;
+  }
+  // A second loss may have brought back a history that differs from the group's at any offset.
+  ASSIGN_OR_RETURN(const EpochEnd start, partition.EndOfEpoch(Term(0), log_end.leader_epoch));
+  return std::min(common, start.end_offset);
 }
 
 }  // namespace

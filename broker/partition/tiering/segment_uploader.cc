@@ -66,7 +66,7 @@ void SegmentUploader::Step() {
   const TierState& state = *context_.state();
   // A recovery can lose a disabling that has deleted objects. It deletes the oldest first.
   has_verified_ |= state.end <= state.local_start;
-  if (!has_verified_) return Verify(state.local_start);
+  if (!has_verified_) return Verify(std::nullopt);
   const std::vector<SegmentInfo> local = context_.log().Segments();
   const SegmentInfo* const next = FindNextUpload(local);
   if (next != nullptr && context_.now() < verify_at_ && Upload(*next)) return;
@@ -137,10 +137,10 @@ void SegmentUploader::OnUploaded(const absl::StatusOr<RemoteSegment>& segment) {
 
 // The state's epochs can end before an unclean election, and then admit objects of the lost
 // history.
-void SegmentUploader::Verify(Offset limit) {
+void SegmentUploader::Verify(std::optional<Offset> delete_below) {
   task_.Begin();
   const storage::TierStatePtr state = context_.state();
-  const size_t keys = limit > state->local_start ? context_.settings().page_keys : 2;
+  const size_t keys = delete_below ? context_.settings().page_keys : 2;
   context_.Run(
       RemoteStorage::Lane::kWrite, lifetime_,
       [state, epochs = context_.LeaderEpochs(), keys, image = context_.remote->env().image()](
@@ -150,13 +150,14 @@ void SegmentUploader::Verify(Offset limit) {
                                                image->remote_store_claimant()));
         return objects.ListSegments(*state, state->local_start, keys, &epochs);
       },
-      [this, state, limit](const absl::StatusOr<std::vector<RemoteSegment>>& listed) {
+      [this, state, delete_below](const absl::StatusOr<std::vector<RemoteSegment>>& listed) {
+        const Offset limit = delete_below.value_or(state->local_start);
         if (!listed.ok()) cleaner_.SurveyAgain();
         const absl::Status status =
             listed.ok() ? DeleteVerified(*state, *listed, limit) : listed.status();
         if (!task_.End(status, "verify the uploaded segments")) return;
         has_verified_ = true;
-        if (limit > state->local_start) verify_at_ = context_.now() + kVerifyInterval;
+        if (delete_below) verify_at_ = context_.now() + kVerifyInterval;
       });
 }
 

@@ -41,7 +41,8 @@ class SegmentUploader {
   void Step();
   bool Upload(const storage::SegmentInfo& segment);
   void OnUploaded(const absl::StatusOr<storage::RemoteSegment>& segment);
-  void Verify(Offset limit);
+  // Without `delete_below`, it checks only the first object that has local records.
+  void Verify(std::optional<Offset> delete_below);
   Offset LimitToSealedMarkers(const std::vector<storage::RemoteSegment>& listed,
                               LocalSegments local, Offset limit);
   absl::Status DeleteVerified(const storage::TierState& listed_state,

@@ -211,7 +211,7 @@ def test_records_are_printed_as_kafkas_consumer_does(filled, arguments):
 
 
 def test_a_short_timeout_leaves_time_to_look_up_the_offset(filled):
-    """librdkafka postpones the look-up by 500 ms if it does not know the leader. A busy machine may need another run."""
+    """librdkafka postpones the look-up by 500 ms without a known leader. A busy machine may need another run."""
     arguments = [*ONE, "--offset", "earliest", "--max-messages", 1, "--timeout-ms", 250]
     eventually(lambda: run("kafka-console-consumer", filled, *arguments)[1], WAIT, "a record within the timeout")
 
