@@ -6,8 +6,8 @@
 
 #include "absl/strings/ascii.h"
 #include "client/browse/binary_headers.h"
-#include "client/core/topic_name.h"
 #include "common/text/numbers.h"
+#include "common/text/topic_name.h"
 
 namespace garam::dead_letters {
 namespace {
@@ -220,7 +220,7 @@ Failure FailureOf(const std::vector<Header>& headers) {
       case Field::kOther:
         break;
       case Field::kTopic:
-        if (!std::exchange(has_topic, true) && client::IsTopicName(text)) failure.topic = text;
+        if (!std::exchange(has_topic, true) && IsTopicName(text)) failure.topic = text;
         break;
       case Field::kBinaryPartition:
       case Field::kPartition:

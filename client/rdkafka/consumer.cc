@@ -11,12 +11,12 @@
 
 #include "client/core/errors.h"
 #include "client/core/record_clients.h"
-#include "client/core/topic_name.h"
 #include "client/rdkafka/handle.h"
 #include "client/rdkafka/start_offsets.h"
 #include "client/rdkafka/subscription.h"
 #include "common/clock.h"
 #include "common/status.h"
+#include "common/text/topic_name.h"
 
 namespace garam::rdkafka {
 namespace {
@@ -121,7 +121,7 @@ class NativeConsumer final : public Consumer, private HandleOwner {
     StartOffsets::Offsets given;
     for (const auto& [topic, partition, offset] : positions) {
       // librdkafka would wait for such a topic, or crash if the name is very long.
-      if (!client::IsTopicName(topic)) return client::InvalidTopicError(topic);
+      if (!IsTopicName(topic)) return client::InvalidTopicError(topic);
       rd_kafka_topic_partition_list_add(list.get(), topic.c_str(), partition)->offset = offset;
       given[{topic, partition}] = offset;
     }

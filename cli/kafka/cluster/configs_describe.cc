@@ -9,6 +9,7 @@
 #include "cli/kafka/cluster/configs.h"
 #include "cli/kafka/java_number.h"
 #include "client/requests/users.h"
+#include "common/text/topic_name.h"
 #include "proto/kafka/describe_client_quotas.h"
 #include "proto/kafka/list_config_resources.h"
 #include "proto/kafka/list_groups.h"
@@ -80,11 +81,7 @@ absl::StatusOr<Names> Existing(client::Client& client, ResourceType type) {
 }
 
 absl::Status CheckTopicName(const std::string& name) {
-  const auto is_legal = [](char each) {
-    return std::isalnum(static_cast<unsigned char>(each)) || each == '.' || each == '_' ||
-           each == '-';
-  };
-  if (std::all_of(name.begin(), name.end(), is_legal)) return absl::OkStatus();
+  if (HasOnlyTopicNameCharacters(name)) return absl::OkStatus();
   return absl::InvalidArgumentError(
       fmt::format("Topic name is invalid: '{}' contains one or more characters other than ASCII "
                   "alphanumerics, '.', '_' and '-'",
