@@ -31,7 +31,6 @@ constexpr milliseconds kCloseTimeout{5000};
 // learns with its next heartbeat.
 constexpr milliseconds kSecondRebalanceTimeout{10'000};
 constexpr int kClosePollMs = 5;
-constexpr int kLeadersTimeoutMs = 100;
 // A tenth of the limits of librdkafka's queue of fetched records.
 constexpr size_t kRecordsPerFetchWakeUp = 10'000;
 constexpr size_t kBytesPerFetchWakeUp = 6 << 20;
@@ -41,6 +40,11 @@ static_assert(kFromEnd == RD_KAFKA_OFFSET_END && kFromEnd == client::kLatest);
 
 std::span<rd_kafka_topic_partition_t> ElementsOf(const rd_kafka_topic_partition_list_t& list) {
   return {list.elems, static_cast<size_t>(list.cnt)};
+}
+
+// librdkafka would wait for an invalid topic, take `^…` for a pattern, and crash on a long name.
+absl::Status CheckName(const std::string& topic) {
+  return IsTopicName(topic) ? absl::OkStatus() : client::InvalidTopicError(topic);
 }
 
 struct DestroyMessage {
@@ -108,6 +112,7 @@ class NativeConsumer final : public Consumer, private HandleOwner {
   }
 
   absl::Status Subscribe(const std::vector<std::string>& topics) override {
+    for (const std::string& topic : topics) RETURN_IF_ERROR(CheckName(topic));
     return subscription_->Subscribe(topics);
   }
 
@@ -120,17 +125,14 @@ class NativeConsumer final : public Consumer, private HandleOwner {
     const PartitionList list(rd_kafka_topic_partition_list_new(static_cast<int>(positions.size())));
     StartOffsets::Offsets given;
     for (const auto& [topic, partition, offset] : positions) {
-      // librdkafka would wait for such a topic, or crash if the name is very long.
-      if (!IsTopicName(topic)) return client::InvalidTopicError(topic);
+      RETURN_IF_ERROR(CheckName(topic));
       rd_kafka_topic_partition_list_add(list.get(), topic.c_str(), partition)->offset = offset;
       given[{topic, partition}] = offset;
     }
     uses_group_ = settings_.commits;
-    ASSIGN_OR_RETURN(const StartOffsets::Offsets found, starts_->FindGiven(given));
-    SetOffsets(found, *list);
-    RETURN_IF_ERROR(StatusOf(rd_kafka_assign(handle_.get(), list.get())));
-    RequestLeaders();
-    return absl::OkStatus();
+    SetOffsets(starts_->FindGiven(given), *list);
+    subscription_->OnAssignedWithoutGroup();
+    return StatusOf(rd_kafka_assign(handle_.get(), list.get()));
   }
 
   absl::StatusOr<const client::Record*> Poll(milliseconds timeout) override {
@@ -174,16 +176,6 @@ class NativeConsumer final : public Consumer, private HandleOwner {
   }
 
  private:
-  // If librdkafka was connected before an assignment, it requests the metadata of the new topics
-  // only with its next periodic check, up to a second later. That check also follows an error here.
-  void RequestLeaders() {
-    const rd_kafka_metadata_t* metadata = nullptr;
-    if (rd_kafka_metadata(handle_.get(), /*all_topics=*/0, nullptr, &metadata, kLeadersTimeoutMs) ==
-        RD_KAFKA_RESP_ERR_NO_ERROR) {
-      rd_kafka_metadata_destroy(metadata);
-    }
-  }
-
   // librdkafka reports an end only after an empty fetch, which a busy partition never has. This is
   // true once for each partition, after the last record below its first known high watermark.
   bool HasReadFirstEnd() {

@@ -2,11 +2,26 @@
 
 #include <algorithm>
 
-#include "client/core/errors.h"
 #include "client/requests/offsets.h"
 #include "proto/kafka/metadata.h"
 
 namespace garam::rdkafka {
+namespace {
+
+// A leader that does not respond delays the other partitions. After this time, librdkafka's own
+// look-up is not slower.
+constexpr client::milliseconds kGivenEndTimeout{500};
+
+bool IsMissing(const client::TopicPartition& partition, const kafka::MetadataResponse& metadata) {
+  return std::ranges::any_of(metadata.topics, [&](const auto& topic) {
+    if (topic.name != partition.topic) return false;
+    if (topic.error_code == kafka::ErrorCode::kUnknownTopicOrPartition) return true;
+    return topic.error_code == kafka::ErrorCode::kNone &&
+           partition.partition >= std::ssize(topic.partitions);
+  });
+}
+
+}  // namespace
 
 bool StartOffsets::AreNeeded() const {
   using Reset = ConsumerSettings::Reset;
@@ -34,26 +49,28 @@ StartOffsets::Offsets StartOffsets::Find(const Offsets& committed) {
   return offsets;
 }
 
-absl::StatusOr<StartOffsets::Offsets> StartOffsets::FindGiven(const Offsets& given) {
+StartOffsets::Offsets StartOffsets::FindGiven(const Offsets& given) {
   std::vector<std::string> topics;
   Offsets exact;
-  std::map<int64_t, Partitions> by_time;
   for (const auto& [partition, offset] : given) {
     if (topics.empty() || topics.back() != partition.topic) topics.push_back(partition.topic);
-    if (offset >= 0) {
-      exact[partition] = offset;
-    } else {
-      by_time[offset].push_back(partition);
-    }
+    if (offset >= 0) exact[partition] = offset;
   }
   Offsets offsets = Find(exact);  // It resets those that are out of range.
   const absl::StatusOr<kafka::MetadataResponse> metadata = client_.Metadata(&topics);
   if (!metadata.ok()) return offsets;
-  for (const auto& topic : metadata->topics) {
-    if (topic.error_code != kafka::ErrorCode::kTopicAuthorizationFailed) continue;
-    return client::TopicAuthorizationError(topic.name.value_or(""));
+  std::map<int64_t, Partitions> by_time;
+  for (const auto& [partition, offset] : given) {
+    if (offset >= 0) continue;
+    if (IsMissing(partition, *metadata)) {
+      offsets[partition] = client::kEarliest;  // All of its records will be new.
+    } else {
+      by_time[offset].push_back(partition);
+    }
   }
+  const client::milliseconds usual = client_.SetApiTimeout(kGivenEndTimeout);
   for (const auto& [time, partitions] : by_time) offsets.merge(List(partitions, time));
+  client_.SetApiTimeout(usual);
   return offsets;
 }
 

@@ -13,7 +13,6 @@
 #include <string>
 #include <vector>
 
-#include "absl/status/statusor.h"
 #include "client/core/client.h"
 #include "client/core/record.h"
 #include "client/rdkafka/settings.h"
@@ -41,8 +40,7 @@ class StartOffsets {
   // `given` has an offset, client::kEarliest or client::kLatest for each partition that is assigned
   // without a group. The result has the offsets that replace them. librdkafka would look up either
   // end of a log only after 500 ms, and so skip the records that are written meanwhile.
-  // Fails if the ACLs deny a topic, which librdkafka does not report for such a partition.
-  absl::StatusOr<Offsets> FindGiven(const Offsets& given);
+  Offsets FindGiven(const Offsets& given);
 
   // With by_duration, a partition whose offset was not found is read from its beginning. True for
   // its records before the first one that is recent enough.

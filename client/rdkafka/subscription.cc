@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <memory>
+#include <span>
 #include <utility>
 
 #include "proto/kafka/metadata.h"
@@ -43,11 +45,12 @@ bool Subscription::OnMissing(const std::string& topic) {
 }
 
 absl::Status Subscription::Refresh() {
-  if ((!matches_ && missing_.empty()) || steady_clock::now() < next_refresh_) {
+  if ((!matches_ && missing_.empty() && !lacks_assigned_topics_) ||
+      steady_clock::now() < next_refresh_) {
     return absl::OkStatus();
   }
   if (matches_) return RefreshMatching();
-  const absl::Status status = RefreshMissing();
+  const absl::Status status = lacks_assigned_topics_ ? RefreshAssigned() : RefreshMissing();
   next_refresh_ = steady_clock::now() + kIdleTopicRefreshInterval;
   return status;
 }
@@ -108,6 +111,28 @@ absl::Status Subscription::RefreshMissing() {
   const auto known = ListTopics();
   for (const std::string& topic : found) {
     if (known && std::ranges::binary_search(*known, topic)) missing_.erase(topic);
+  }
+  return absl::OkStatus();
+}
+
+// librdkafka would request this metadata up to a second later, would report a missing topic only
+// after 30 s, and would never report a denied one.
+absl::Status Subscription::RefreshAssigned() {
+  const rd_kafka_metadata_t* response = nullptr;
+  if (rd_kafka_metadata(&handle_, /*all_topics=*/0, nullptr, &response,
+                        kListTopicsTimeout.count()) != RD_KAFKA_RESP_ERR_NO_ERROR) {
+    return absl::OkStatus();
+  }
+  const std::unique_ptr<const rd_kafka_metadata_t, decltype(&rd_kafka_metadata_destroy)> metadata(
+      response, rd_kafka_metadata_destroy);
+  lacks_assigned_topics_ = false;
+  for (const auto& topic : std::span(metadata->topics, static_cast<size_t>(metadata->topic_cnt))) {
+    if (topic.err == RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED) {
+      return client::TopicAuthorizationError(topic.topic);
+    }
+    if (topic.err != RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART) continue;
+    owner_.OnError({}, fmt::format("Assigned topic not available: {}", topic.topic));
+    lacks_assigned_topics_ = true;
   }
   return absl::OkStatus();
 }

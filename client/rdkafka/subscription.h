@@ -4,7 +4,8 @@
 //
 // Threads:   one.
 // Ownership: the handle, its owner and the client must outlive it.
-// Errors:    an invalid topic name. If the cluster does not respond, librdkafka warns about it.
+// Errors:    an invalid topic name, or an assigned topic that the ACLs deny. If the cluster does
+// not respond, librdkafka warns about it.
 #pragma once
 
 #include <chrono>
@@ -29,6 +30,8 @@ class Subscription {
 
   absl::Status Subscribe(const std::vector<std::string>& topics);
   void SubscribeMatching(Consumer::TopicMatcher matches) { matches_ = std::move(matches); }
+  // Refresh then looks for the topics of the assigned partitions until it has found them all.
+  void OnAssignedWithoutGroup() { lacks_assigned_topics_ = true; }
 
   // librdkafka has not found a subscribed topic. True if a broker confirms that it does not exist.
   bool OnMissing(const std::string& topic);
@@ -42,12 +45,14 @@ class Subscription {
   std::optional<std::vector<std::string>> ListTopics();
   absl::Status RefreshMatching();
   absl::Status RefreshMissing();
+  absl::Status RefreshAssigned();
 
   const ConsumerSettings settings_;
   rd_kafka_t& handle_;
   HandleOwner& owner_;
   client::Client& client_;
   std::set<std::string> missing_;
+  bool lacks_assigned_topics_ = false;
   Consumer::TopicMatcher matches_;
   std::vector<std::string> matched_;     // The topics that are subscribed to because they match.
   std::vector<std::string> candidates_;  // The last matches that differed from those.

@@ -1,4 +1,4 @@
-// The characters and the length of a topic name.
+// The rule for the names of topics.
 //
 // Threads: any; pure.
 #pragma once
@@ -19,7 +19,8 @@ inline bool HasOnlyTopicNameCharacters(std::string_view name) {
 }
 
 inline bool IsTopicName(std::string_view name) {
-  return !name.empty() && name.size() <= kTopicNameMax && HasOnlyTopicNameCharacters(name);
+  return !name.empty() && name != "." && name != ".." && name.size() <= kTopicNameMax &&
+         HasOnlyTopicNameCharacters(name);
 }
 
 }  // namespace garam

@@ -304,8 +304,17 @@ def test_a_consumer_that_must_not_create_its_topic_waits_for_it(healthy):
     assert consumer.communicate(timeout=WAIT * PATIENCE)[0] == b"1\n"
 
 
+def test_a_consumer_of_one_partition_prints_the_first_record_of_a_later_topic(healthy):
+    consumer = start("kafka-console-consumer", healthy, "--topic", "assigned", "--partition", 0, "--max-messages", 1,
+                     *properties(["allow.auto.create.topics=false"]))
+    assert b"not available: assigned" in consumer.stderr.readline()
+    healthy.create_topic("assigned", 1)
+    write(healthy, "assigned", [{"value": "1"}])
+    assert consumer.communicate(timeout=WAIT * PATIENCE)[0] == b"1\n"
+
+
 @pytest.mark.parametrize("where", [[], ["--partition", 0]], ids=["group", "partition"])
-@pytest.mark.parametrize("topic", ["a b", "a" * 600], ids=["space", "long"])
+@pytest.mark.parametrize("topic", ["a b", ".", "^a", "a" * 40_000], ids=["space", "dot", "pattern", "long"])
 def test_a_consumer_does_not_wait_for_a_topic_that_cannot_exist(healthy, topic, where):
     err = run("kafka-console-consumer", healthy, "--topic", topic, *where)[2]
     assert f"InvalidTopicException: Invalid topics: [{topic}]" in err

@@ -70,12 +70,29 @@ TEST_F(StartOffsetsTest, LeavesAPartitionWithoutALeaderToLibrdkafka) {
 TEST_F(StartOffsetsTest, LooksUpAGivenEndOfTheLogWhateverTheStrategyIs) {
   for (const Reset reset : {Reset::kNone, Reset::kEarliest, Reset::kLatest, Reset::kByDuration}) {
     StartOffsets starts = With({.reset = reset});
-    EXPECT_EQ(starts.FindGiven(At(0, client::kEarliest)).value(), At(0, 10));
-    EXPECT_EQ(starts.FindGiven(At(0, client::kLatest)).value(), At(0, 20));
-    EXPECT_EQ(starts.FindGiven(At(0, 12)).value(), Offsets());
-    EXPECT_EQ(starts.FindGiven(At(2, client::kLatest)).value(), Offsets()) << "it has no leader";
+    EXPECT_EQ(starts.FindGiven(At(0, client::kEarliest)), At(0, 10));
+    EXPECT_EQ(starts.FindGiven(At(0, client::kLatest)), At(0, 20));
+    EXPECT_EQ(starts.FindGiven(At(0, 12)), Offsets());
+    EXPECT_EQ(starts.FindGiven(At(2, client::kLatest)), Offsets()) << "it has no leader";
   }
-  EXPECT_EQ(Since(std::chrono::seconds(5)).FindGiven(At(0, 9)).value(), At(0, 15));
+  EXPECT_EQ(Since(std::chrono::seconds(5)).FindGiven(At(0, 9)), At(0, 15));
+}
+
+TEST_F(StartOffsetsTest, ReadsAGivenPartitionThatIsMissingFromItsBeginning) {
+  EXPECT_EQ(With({}).FindGiven(At(3, client::kLatest)), At(3, client::kEarliest));
+  network_.topics[0].partitions.clear();
+  network_.topics[0].error_code = kafka::ErrorCode::kUnknownTopicOrPartition;
+  EXPECT_EQ(With({}).FindGiven(At(0, client::kLatest)), At(0, client::kEarliest));
+  EXPECT_EQ(network_.now, client::Time()) << "it has not waited for the partition";
+}
+
+TEST_F(StartOffsetsTest, WaitsBrieflyForTheLeaderOfAGivenPartition) {
+  network_.AddBroker();
+  network_.silent.insert("b2");
+  network_.topics[0].partitions[1].leader_id = 2;
+  const Offsets given = {{{"t", 0}, client::kLatest}, {{"t", 1}, client::kLatest}};
+  EXPECT_EQ(With({}).FindGiven(given), At(0, 20));
+  EXPECT_LE(network_.now - client::Time(), std::chrono::milliseconds(500));
 }
 
 TEST_F(StartOffsetsTest, ReadsANewTopicFromItsBeginningOnce) {
