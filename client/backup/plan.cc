@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "client/core/hint.h"
 #include "common/crc32c.h"
 #include "common/records/restore.h"
@@ -205,7 +207,9 @@ std::map<std::string, std::optional<std::string>> PlanConfigChanges(const Topic&
     if (!HasValue(defaults, key, value)) wanted.emplace(key, value);
   }
   // Such a key would have no effect, and would end the destination's rollback.
-  if (HasValue(overrides, kTieringConfig, "false")) {
+  if (const auto tiering = overrides.find(kTieringConfig);
+      tiering != overrides.end() &&
+      absl::EqualsIgnoreCase(absl::StripAsciiWhitespace(tiering->second), "false")) {
     std::erase_if(wanted, [&](const auto& entry) {
       return DependsOnTiering(entry.first) && !overrides.contains(entry.first);
     });

@@ -10,10 +10,17 @@
 namespace garam::backup {
 namespace {
 
-void LowerLostOffsets(const std::optional<TermRows>& epochs, Partition& partition) {
-  const TermRow of_snapshot{Term(partition.end.leader_epoch), LogIndex(),
-                            Offset(partition.start_offset)};
-  const std::vector<TermRow> rows = epochs ? epochs->rows() : std::vector{of_snapshot};
+// Without the marker's contents, every loss may have reached back to the log start offset.
+std::vector<TermRow> AssumedEpochs(Term last_epoch, const Partition& partition) {
+  const Offset start(partition.start_offset);
+  std::vector<TermRow> rows = {{Term(partition.end.leader_epoch), LogIndex(), start}};
+  if (client::MayBeTruncatedBetween(partition.end.leader_epoch, last_epoch.value())) {
+    rows.push_back({last_epoch, LogIndex(), start});
+  }
+  return rows;
+}
+
+void LowerLostOffsets(const std::vector<TermRow>& rows, Partition& partition) {
   std::vector<client::EpochStart> starts;
   starts.reserve(rows.size());
   for (const TermRow& row : rows) starts.push_back({row.term.value(), row.first_offset.value()});
@@ -37,9 +44,9 @@ void LowerLostOffsets(const std::optional<TermRows>& epochs, Partition& partitio
 }  // namespace
 
 std::map<std::string, int64_t> ForgetLostOffsets(const std::optional<TermRows>& epochs,
-                                                 Partition& partition) {
+                                                 Term last_epoch, Partition& partition) {
   const std::map<std::string, int64_t> before = GroupPositionsOf(partition);
-  LowerLostOffsets(epochs, partition);
+  LowerLostOffsets(epochs ? epochs->rows() : AssumedEpochs(last_epoch, partition), partition);
   std::map<std::string, int64_t> lowered = GroupPositionsOf(partition);
   std::erase_if(lowered, [&](const auto& each) { return each.second == before.at(each.first); });
   return lowered;

@@ -125,7 +125,7 @@ class StoredTopicPlanner {
       ASSIGN_OR_RETURN(const std::optional<TermRows> epochs, marker == listed.marker
                                                                  ? ReadEpochs(topic, listed, stored)
                                                                  : std::optional<TermRows>());
-      for (const auto& [group, offset] : ForgetLostOffsets(epochs, partition)) {
+      for (const auto& [group, offset] : ForgetLostOffsets(epochs, marker->term, partition)) {
         cluster_.lowered_offsets.push_back(
             LoweredOffsetText(group, {topic.name, stored.partition}, offset));
       }
@@ -164,7 +164,8 @@ class StoredTopicPlanner {
         "{}-{}: the object {}/{}{}{:020}-* with the log start offset is missing", topic.name,
         stored.partition, store_.name(), stored.prefix, storage::kStartMarkerPrefix, generation));
     const Partition& partition = topic.partitions[static_cast<size_t>(stored.partition)];
-    return storage::StartMarker{.generation = generation, .start = Offset(partition.start_offset)};
+    return storage::StartMarker{
+        .term = epoch, .generation = generation, .start = Offset(partition.start_offset)};
   }
 
   void CheckMarkerIsCurrent(const Topic& topic, const ListedPartition& listed,
@@ -297,6 +298,7 @@ absl::StatusOr<StoredCluster> OpenStoredCluster(const Location& location, const 
     cluster.has_stale_ends |= is_stale;
     RETURN_IF_ERROR(planner.Plan(t, std::move(listed[topics[t].id])));
   }
+  if (!options.with_groups) cluster.lowered_offsets.clear();
   cluster.source.read = [objects = location.store, partitions = planner.TakePlanned()](
                             const Manifest& /*manifest*/, ChunkFilter is_wanted, ChunkSink sink) {
     return ReadStoredChunks(*objects, partitions, is_wanted, sink);

@@ -7,16 +7,22 @@ namespace {
 
 using Offsets = std::map<std::string, int64_t>;
 
-// The log starts at offset 5, and an unclean election has truncated it to 30.
-Offsets LoweredInSnapshotOf(int32_t snapshot_epoch) {
+Partition SnapshotOf(int32_t snapshot_epoch) {
   Partition partition;
+  partition.start_offset = 5;
   partition.end.offset = 40;
   partition.end.leader_epoch = snapshot_epoch;
   partition.groups["without-epoch"].offset = 35;
   partition.share_starts["queue"] = 36;
+  return partition;
+}
+
+// An unclean election has truncated the log to 30.
+Offsets LoweredInSnapshotOf(int32_t snapshot_epoch) {
+  Partition partition = SnapshotOf(snapshot_epoch);
   return ForgetLostOffsets(
       TermRows({{Term(1), LogIndex(1), Offset(5)}, {Term(4001), LogIndex(9), Offset(30)}}),
-      partition);
+      Term(4001), partition);
 }
 
 TEST(LostHistoryTest, ASnapshotFromBeforeALossAppliesUpToTheTruncation) {
@@ -29,6 +35,16 @@ TEST(LostHistoryTest, ASnapshotFromBetweenTwoLossesAppliesToNoRecord) {
 
 TEST(LostHistoryTest, ASnapshotFromAfterALossIsKept) {
   EXPECT_EQ(LoweredInSnapshotOf(4001), Offsets());
+}
+
+TEST(LostHistoryTest, WithoutTheEpochsALossAfterTheSnapshotMovesGroupsToTheLogStartOffset) {
+  const auto lowered = [](int32_t snapshot_epoch, int32_t last_epoch) {
+    Partition partition = SnapshotOf(snapshot_epoch);
+    return ForgetLostOffsets(std::nullopt, Term(last_epoch), partition);
+  };
+  EXPECT_EQ(lowered(1, 2003), (Offsets{{"queue", 5}, {"without-epoch", 5}}));
+  EXPECT_EQ(lowered(1, 3), Offsets()) << "ordinary elections";
+  EXPECT_EQ(lowered(2003, 1), Offsets()) << "the snapshot follows the loss";
 }
 
 }  // namespace

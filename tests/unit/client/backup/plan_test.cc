@@ -81,9 +81,11 @@ TEST(PlanConfigChangesTest, ATopicThatIsRestoredWithoutTieringGetsNoKeyOfTiering
   Topic topic = TopicOf("t", 1);
   KeepPortableConfigs({{"remote.storage.enable", "true"}, {"local.retention.bytes", "7"}},
                       {{"local.retention.ms", "5"}}, topic);
-  EXPECT_THAT(PlanConfigChanges(topic, {{"remote.storage.enable", "false"}}, {},
-                                {{"cleanup.policy", "delete"}}),
-              ElementsAre(Pair("remote.storage.enable", "false")));
+  for (const char* const value : {"false", "False "}) {
+    EXPECT_THAT(PlanConfigChanges(topic, {{"remote.storage.enable", value}}, {},
+                                  {{"cleanup.policy", "delete"}}),
+                ElementsAre(Pair("remote.storage.enable", value)));
+  }
 }
 
 TEST(RenameTopicsTest, CanSwapNamesButNotMergeTopics) {
