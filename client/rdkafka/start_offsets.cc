@@ -57,6 +57,7 @@ StartOffsets::Offsets StartOffsets::FindGiven(const Offsets& given) {
     if (offset >= 0) exact[partition] = offset;
   }
   Offsets offsets = Find(exact);  // It resets those that are out of range.
+  const MonoTime begin = clock_.Mono();
   const absl::StatusOr<kafka::MetadataResponse> metadata = client_.Metadata(&topics);
   if (!metadata.ok()) return offsets;
   std::map<int64_t, Partitions> by_time;
@@ -68,7 +69,9 @@ StartOffsets::Offsets StartOffsets::FindGiven(const Offsets& given) {
       by_time[offset].push_back(partition);
     }
   }
-  const client::milliseconds usual = client_.SetApiTimeout(kGivenEndTimeout);
+  // On a slow network, the look-up takes about twice as long as the metadata.
+  const auto elapsed = std::chrono::ceil<client::milliseconds>(clock_.Mono() - begin);
+  const client::milliseconds usual = client_.SetApiTimeout(kGivenEndTimeout + 2 * elapsed);
   for (const auto& [time, partitions] : by_time) offsets.merge(List(partitions, time));
   client_.SetApiTimeout(usual);
   return offsets;
