@@ -11,13 +11,14 @@ namespace garam::backup {
 namespace {
 
 // Without the marker's contents, every loss may have reached back to the log start offset.
-std::vector<TermRow> AssumedEpochs(Term last_epoch, const Partition& partition) {
-  const Offset start(partition.start_offset);
-  std::vector<TermRow> rows = {{Term(partition.end.leader_epoch), LogIndex(), start}};
-  if (client::MayBeTruncatedBetween(partition.end.leader_epoch, last_epoch.value())) {
-    rows.push_back({last_epoch, LogIndex(), start});
+std::vector<TermRow> AssumedEpochs(const storage::StartMarker& marker, const Partition& partition) {
+  const Term of_snapshot(partition.end.leader_epoch);
+  if (!client::MayBeTruncatedBetween(of_snapshot.value(), marker.term.value())) {
+    return {{of_snapshot, LogIndex(), Offset(partition.start_offset)}};
   }
-  return rows;
+  // The log may also have started again, below the snapshot's start.
+  const Offset start = std::min(marker.start, Offset(partition.start_offset));
+  return {{of_snapshot, LogIndex(), start}, {marker.term, LogIndex(), start}};
 }
 
 void LowerLostOffsets(const std::vector<TermRow>& rows, Partition& partition) {
@@ -43,10 +44,11 @@ void LowerLostOffsets(const std::vector<TermRow>& rows, Partition& partition) {
 
 }  // namespace
 
-std::map<std::string, int64_t> ForgetLostOffsets(const std::optional<TermRows>& epochs,
-                                                 Term last_epoch, Partition& partition) {
+std::map<std::string, int64_t> ForgetLostOffsets(const storage::StartMarker& marker,
+                                                 const std::optional<TermRows>& epochs,
+                                                 Partition& partition) {
   const std::map<std::string, int64_t> before = GroupPositionsOf(partition);
-  LowerLostOffsets(epochs ? epochs->rows() : AssumedEpochs(last_epoch, partition), partition);
+  LowerLostOffsets(epochs ? epochs->rows() : AssumedEpochs(marker, partition), partition);
   std::map<std::string, int64_t> lowered = GroupPositionsOf(partition);
   std::erase_if(lowered, [&](const auto& each) { return each.second == before.at(each.first); });
   return lowered;

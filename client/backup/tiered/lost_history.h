@@ -15,11 +15,11 @@
 namespace garam::backup {
 
 // Lowers the snapshot's offsets to where the log with `epochs` differs from the one they refer to.
-// Without `epochs`, a group's offset from before a loss becomes the log start offset. `last_epoch`
-// is the latest one in the names of the partition's objects.
+// Without these contents of `marker`, an offset from before a loss becomes the log start offset.
 // Returns the new offsets of the groups and share groups that it has moved.
-std::map<std::string, int64_t> ForgetLostOffsets(const std::optional<TermRows>& epochs,
-                                                 Term last_epoch, Partition& partition);
+std::map<std::string, int64_t> ForgetLostOffsets(const storage::StartMarker& marker,
+                                                 const std::optional<TermRows>& epochs,
+                                                 Partition& partition);
 
 // Whether the log may have lost records between the marker's epoch and the snapshot.
 bool PrecedesLoss(const storage::StartMarker& marker, const Partition& partition);

@@ -125,7 +125,7 @@ class StoredTopicPlanner {
       ASSIGN_OR_RETURN(const std::optional<TermRows> epochs, marker == listed.marker
                                                                  ? ReadEpochs(topic, listed, stored)
                                                                  : std::optional<TermRows>());
-      for (const auto& [group, offset] : ForgetLostOffsets(epochs, marker->term, partition)) {
+      for (const auto& [group, offset] : ForgetLostOffsets(*marker, epochs, partition)) {
         cluster_.lowered_offsets.push_back(
             LoweredOffsetText(group, {topic.name, stored.partition}, offset));
       }
@@ -164,8 +164,11 @@ class StoredTopicPlanner {
         "{}-{}: the object {}/{}{}{:020}-* with the log start offset is missing", topic.name,
         stored.partition, store_.name(), stored.prefix, storage::kStartMarkerPrefix, generation));
     const Partition& partition = topic.partitions[static_cast<size_t>(stored.partition)];
-    return storage::StartMarker{
-        .term = epoch, .generation = generation, .start = Offset(partition.start_offset)};
+    storage::StartMarker assumed{epoch, generation, Offset(partition.start_offset)};
+    for (const storage::RemoteSegment& segment : listed.segments) {
+      if (segment.generation == generation) assumed.start = std::min(assumed.start, segment.base);
+    }
+    return assumed;
   }
 
   void CheckMarkerIsCurrent(const Topic& topic, const ListedPartition& listed,

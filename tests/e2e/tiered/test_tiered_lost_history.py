@@ -288,6 +288,13 @@ def test_a_snapshot_from_before_a_partition_started_again_hides_no_record(cluste
     assert values_of(cluster, "copy") == values
     assert copies.committed(cluster, "workers", "copy")[0] == 0
 
+    for name, damage in ("damaged", lambda marker: marker.write_text("damaged")), ("missing", pathlib.Path.unlink):
+        for marker in list(store.root.glob("*/*/*/start-*")):
+            damage(marker)
+        store.restore(cluster, name, "--allow-incomplete", code=1)
+        assert values_of(cluster, name) == values
+        assert copies.committed(cluster, "workers", name)[0] == 0
+
 
 def test_a_recovery_that_loses_changes_of_topics_disowns_their_objects(cluster, store):
     cluster.create_topic("jobs", 1, 3, TIERED)

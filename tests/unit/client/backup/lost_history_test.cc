@@ -21,8 +21,9 @@ Partition SnapshotOf(int32_t snapshot_epoch) {
 Offsets LoweredInSnapshotOf(int32_t snapshot_epoch) {
   Partition partition = SnapshotOf(snapshot_epoch);
   return ForgetLostOffsets(
+      {.term = Term(4001), .start = Offset(5)},
       TermRows({{Term(1), LogIndex(1), Offset(5)}, {Term(4001), LogIndex(9), Offset(30)}}),
-      Term(4001), partition);
+      partition);
 }
 
 TEST(LostHistoryTest, ASnapshotFromBeforeALossAppliesUpToTheTruncation) {
@@ -38,11 +39,13 @@ TEST(LostHistoryTest, ASnapshotFromAfterALossIsKept) {
 }
 
 TEST(LostHistoryTest, WithoutTheEpochsALossAfterTheSnapshotMovesGroupsToTheLogStartOffset) {
-  const auto lowered = [](int32_t snapshot_epoch, int32_t last_epoch) {
+  const auto lowered = [](int32_t snapshot_epoch, int32_t marker_epoch, int64_t start = 7) {
     Partition partition = SnapshotOf(snapshot_epoch);
-    return ForgetLostOffsets(std::nullopt, Term(last_epoch), partition);
+    return ForgetLostOffsets({.term = Term(marker_epoch), .start = Offset(start)}, std::nullopt,
+                             partition);
   };
   EXPECT_EQ(lowered(1, 2003), (Offsets{{"queue", 5}, {"without-epoch", 5}}));
+  EXPECT_EQ(lowered(1, 2003, 0), (Offsets{{"queue", 0}, {"without-epoch", 0}})) << "a new log";
   EXPECT_EQ(lowered(1, 3), Offsets()) << "ordinary elections";
   EXPECT_EQ(lowered(2003, 1), Offsets()) << "the snapshot follows the loss";
 }
