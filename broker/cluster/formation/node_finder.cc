@@ -13,6 +13,9 @@ namespace {
 constexpr Duration kFastPollInterval = Millis(250);
 constexpr Duration kFastPollPeriod = std::chrono::minutes(1);
 constexpr Duration kSlowPollInterval = Millis(1000);
+// A node that misses one deadline, for example while a busy machine starts all of them, must not be
+// taken for an absent one.
+constexpr int kNamedNodeAttempts = 3;
 
 }  // namespace
 
@@ -122,13 +125,21 @@ void NodeFinder::CheckNamedNodes(const FormationProposal& own,
   };
   const auto check = std::make_shared<Check>(Check{named.size(), absl::OkStatus()});
   for (const HostPort& address : named) {
-    control_->FetchFormationAt(
-        address.host, address.port,
-        lifetime_.Guard([own, check, done](const absl::StatusOr<FormationStatus>& response) {
-          if (response.ok()) check->outcome.Update(CheckSameCluster(own, *response));
-          if (--check->pending == 0) done(check->outcome);
-        }));
+    QueryNamedNode(address, kNamedNodeAttempts,
+                   [own, check, done](const absl::StatusOr<FormationStatus>& response) {
+                     if (response.ok()) check->outcome.Update(CheckSameCluster(own, *response));
+                     if (--check->pending == 0) done(check->outcome);
+                   });
   }
+}
+
+void NodeFinder::QueryNamedNode(const HostPort& address, int attempts, const OnResponse& done) {
+  control_->FetchFormationAt(address.host, address.port,
+                             lifetime_.Guard([this, address, attempts, done](
+                                                 const absl::StatusOr<FormationStatus>& response) {
+                               if (response.ok() || attempts == 1) return done(response);
+                               QueryNamedNode(address, attempts - 1, done);
+                             }));
 }
 
 std::string NodeFinder::conflict() const {

@@ -40,7 +40,7 @@ class NodeFinder {
   void Start(PeerControl& control);
   void Stop();
 
-  // Queries each configured voter and bootstrap server once, and fails if one of them belongs to a
+  // Queries each configured voter and bootstrap server, and fails if one of them belongs to a
   // cluster other than `own`.
   void CheckNamedNodes(const FormationProposal& own, const std::function<void(absl::Status)>& done);
 
@@ -48,9 +48,12 @@ class NodeFinder {
   std::string conflict() const;
 
  private:
+  using OnResponse = std::function<void(const absl::StatusOr<FormationStatus>&)>;
+
   bool IsBlank() const { return options_.self().cluster_id.empty(); }
   void Poll();
   void QueryBootstrapServers();
+  void QueryNamedNode(const HostPort& address, int attempts, const OnResponse& done);
   void RefreshRoster();
   void OnRoster(absl::StatusOr<Roster> roster);
   void FollowRoster(const Roster& roster);
