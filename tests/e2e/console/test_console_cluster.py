@@ -54,6 +54,12 @@ def story(page, title):
     return page.locator(".story", has=page.get_by_role("heading", name=title)).first
 
 
+def await_partitions(steps, count, change):
+    """Changes that are more than a second apart are separate steps."""
+    eventually(lambda: sum(map(int, re.findall(rf"(\d+) partitions? {change}", steps.inner_text()))) == count,
+               what=f"{count} partitions {change}", pause=0.1)
+
+
 def reports(api, **query):
     brokers = api.get("/cluster/events", **query)["brokers"]
     return {broker["id"]: broker["report"] for broker in brokers if "report" in broker}
@@ -117,14 +123,14 @@ def test_one_broker_is_left(three, page):
     three[2].kill()
     expect(tiles(page, "orders", 1, "read_only")).to_have_count(3)
     expect(page.get_by_text("No controller")).to_be_visible()
-    expect(story(page, "Broker 2 went down")).to_contain_text("3 partitions became read-only on broker 1")
+    await_partitions(story(page, "Broker 2 went down"), 3, "became read-only on broker 1")
     browser.screenshots(page, "cluster-one-left", lambda _: expect(page.locator(".story.down")).to_have_count(2))
     api = Api(three[1])
     assert [broker["id"] for broker in api.get("/cluster/disks")["brokers"]] == [1]
     assert api.error("GET", "/cluster/brokers/2/configs").status == 404
     assert api.get("/cluster/election-plan")["ready"] == 0
     three[2].start()
-    expect(story(page, "Broker 2 started")).to_contain_text("3 partitions are no longer read-only on broker 1")
+    await_partitions(story(page, "Broker 2 started"), 3, "(?:is|are) no longer read-only on broker 1")
 
 
 def test_a_frozen_broker_leaves_a_partial_result(three):

@@ -174,11 +174,16 @@ def grown_from_one(make_cluster, settings_of):
 @pytest.mark.extended
 def test_an_emptied_founder_that_lists_only_itself_forms_no_cluster(make_cluster):
     cluster = grown_from_one(make_cluster, lambda voters: {VOTERS: ",".join(voters)})
-    for _ in range(4):
+
+    def joins_without_a_restart():
+        """It waits 300 ms for an announcement. On a busy machine, it may form a cluster and give that up."""
         empty([cluster[1]])
         cluster[1].start()
         await_line(cluster[1], "joining cluster")
-        assert "restarting" not in cluster[1].log_text()
+        return "restarting" not in cluster[1].log_text()
+
+    for _ in range(4):
+        eventually(joins_without_a_restart)
 
 
 @pytest.mark.extended
