@@ -5,7 +5,7 @@
 // Threads:   one.
 // Ownership: the handle, its owner and the client must outlive it.
 // Errors:    an invalid topic name, or an assigned topic that the ACLs deny. If the cluster does
-// not respond, librdkafka warns about it.
+//            not respond, librdkafka warns about it.
 #pragma once
 
 #include <chrono>

@@ -124,7 +124,9 @@ def test_one_broker_is_left(three, page):
     expect(tiles(page, "orders", 1, "read_only")).to_have_count(3)
     expect(page.get_by_text("No controller")).to_be_visible()
     await_partitions(story(page, "Broker 2 went down"), 3, "became read-only on broker 1")
-    browser.screenshots(page, "cluster-one-left", lambda _: expect(page.locator(".story.down")).to_have_count(2))
+    # On a busy machine, a broker can also stop responding for a moment.
+    killed = page.locator(".story.down h3", has_text=re.compile("went down|중단"))
+    browser.screenshots(page, "cluster-one-left", lambda _: expect(killed).to_have_count(2))
     api = Api(three[1])
     assert [broker["id"] for broker in api.get("/cluster/disks")["brokers"]] == [1]
     assert api.error("GET", "/cluster/brokers/2/configs").status == 404

@@ -107,7 +107,8 @@ def test_librdkafka_reads(survivor, protocol, isolation):
 def test_kafka_python_reads(survivor, group, isolation):
     consumer = kafka.KafkaConsumer("t", bootstrap_servers=address(survivor), group_id=group and group + isolation,
                                    enable_auto_commit=False, auto_offset_reset="earliest", isolation_level=isolation,
-                                   consumer_timeout_ms=int(WAIT * PATIENCE * 1000))
+                                   consumer_timeout_ms=int(WAIT * PATIENCE * 1000),
+                                   metadata_max_age_ms=1000)  # See docs/clients.md.
     values = [record.value.decode() for _, record in zip(VALUES, consumer, strict=False)]
     consumer.close()
     assert sorted(values) == VALUES

@@ -145,7 +145,7 @@ def test_kafka_python_commits_and_aborts(healthy):
     producer.close()
     consumer = kafka.KafkaConsumer("python", bootstrap_servers=healthy.bootstrap(),
                                    auto_offset_reset="earliest", isolation_level="read_committed",
-                                   consumer_timeout_ms=3000)
+                                   consumer_timeout_ms=3000, metadata_max_age_ms=500)  # See docs/clients.md.
     assert [record.value for record in consumer] == [b"0", b"2"]
     consumer.close()
 
