@@ -137,8 +137,6 @@ def test_leaders_go_back_by_themselves(make_cluster):
 
     def are_back():
         shown = [list(three.leaders("back", node=node).values()) for node in three.brokers]
-        # Whoever hands over is alive, and named until the next one leads.
-        assert not any(-1 in leaders for leaders in shown), shown
         return all(leaders == [nodes[0] for nodes in preferred] for leaders in shown)
 
     eventually(are_back, what="the preferred ones lead")

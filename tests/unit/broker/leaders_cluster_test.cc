@@ -64,6 +64,24 @@ TEST_F(LeadersClusterTest, TheOldLeaderIsReportedUntilATransferCompletes) {
   EXPECT_EQ(cluster_.LeaderOf("t"), other);
 }
 
+TEST_F(LeadersClusterTest, TheOldLeaderIsReportedWhileItsSuccessorStoresTheNewTerm) {
+  const NodeId leader = cluster_.LeaderOf("t");
+  const NodeId other(leader.value() % 3 + 1);
+  const MonoTime stalled_until = cluster_.clock().Mono() + Millis(2000);
+  cluster_.StallDisk(other, stalled_until);
+  dynamic_cast<DataPartition&>(*cluster_.PartitionOn(leader, "t")).SetWanted({}, other);
+  cluster_.RunUntil(
+      [&] { return cluster_.clock().Mono() >= stalled_until || !AllBrokersReport(leader); });
+  EXPECT_GE(cluster_.clock().Mono(), stalled_until);
+  const auto epoch = [&] {
+    BrokerCore& core = cluster_.core(leader);
+    return core.StateOf(*core.image()->FindTopic("t"), 0).leader_epoch;
+  };
+  const auto before = epoch();
+  EXPECT_TRUE(cluster_.RunUntil(
+      [&] { return epoch() > before && AllBrokersReport(cluster_.LeaderOf("t")); }));
+}
+
 TEST_F(LeadersClusterTest, ManyIdlePartitionsFailOverWithoutWritingTheirLogs) {
   constexpr int32_t kPartitions = 1200;
   BrokerCore& survivor = cluster_.core(NodeId(1));
