@@ -172,6 +172,11 @@ absl::Status ReadWhileCoordinated(Client& client, const std::string& prefix, Rep
   return KafkaError(kafka::ErrorCode::kCoordinatorNotAvailable, "the coordinators keep changing");
 }
 
+bool MayBeStale(Client& client, const kafka::MetadataResponse& metadata) {
+  const absl::StatusOr<ReadOnlyState> state = DescribeReadOnly(client, {kGroupOffsetsTopic});
+  return !state.ok() || state->unavailable_brokers.size() >= metadata.brokers.size();
+}
+
 absl::Status AwaitCurrentMetadata(Client& client) {
   client.PinBroker(std::nullopt);
   ASSIGN_OR_RETURN(const auto versions, client.ApiVersions(Target::Any()));

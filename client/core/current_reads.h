@@ -34,6 +34,10 @@ absl::Status ReadFromCoordinator(Client& client, const std::string& group, Repea
 // right on __consumer_offsets, but Describe on the group ids that begin with `prefix`.
 absl::Status ReadWhileCoordinated(Client& client, const std::string& prefix, RepeatableRead read);
 
+// Whether the broker that sent `metadata` may lack a topic or partition that the cluster has: it
+// misses at least half of the brokers, or no longer responds.
+bool MayBeStale(Client& client, const kafka::MetadataResponse& metadata);
+
 // Waits until a broker has all metadata that a Garam cluster has committed, and pins it in the
 // client. Fails if there is no controller. It needs Describe on the cluster, and does nothing for
 // Apache Kafka.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "client/core/current_reads.h"
 #include "client/requests/offsets.h"
 #include "proto/kafka/metadata.h"
 
@@ -63,7 +64,7 @@ StartOffsets::Offsets StartOffsets::FindGiven(const Offsets& given) {
   std::map<int64_t, Partitions> by_time;
   for (const auto& [partition, offset] : given) {
     if (offset >= 0) continue;
-    if (IsMissing(partition, *metadata)) {
+    if (IsMissing(partition, *metadata) && !client::MayBeStale(client_, *metadata)) {
       offsets[partition] = client::kEarliest;  // All of its records will be new.
     } else {
       by_time[offset].push_back(partition);

@@ -3,10 +3,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <memory>
+#include <map>
+#include <optional>
 #include <span>
 #include <utility>
 
+#include "client/core/current_reads.h"
 #include "proto/kafka/metadata.h"
 
 namespace garam::rdkafka {
@@ -23,6 +25,24 @@ constexpr milliseconds kTopicPropagationDelay{200};
 constexpr milliseconds kListTopicsTimeout{1000};
 constexpr std::string_view kInternalTopics[] = {"__consumer_offsets", "__share_group_state",
                                                 "__transaction_state"};
+
+using TopicErrors = std::map<std::string, rd_kafka_resp_err_t>;
+
+// The error of each topic: of all, or of those that `handle` uses. Returns nullopt if no broker
+// responds in time.
+std::optional<TopicErrors> RequestTopics(rd_kafka_t& handle, bool all_topics) {
+  const rd_kafka_metadata_t* metadata = nullptr;
+  if (rd_kafka_metadata(&handle, all_topics, nullptr, &metadata, kListTopicsTimeout.count()) !=
+      RD_KAFKA_RESP_ERR_NO_ERROR) {
+    return std::nullopt;
+  }
+  TopicErrors errors;
+  for (const auto& topic : std::span(metadata->topics, static_cast<size_t>(metadata->topic_cnt))) {
+    errors[topic.topic] = topic.err;
+  }
+  rd_kafka_metadata_destroy(metadata);
+  return errors;
+}
 
 }  // namespace
 
@@ -41,7 +61,8 @@ bool Subscription::OnMissing(const std::string& topic) {
   const std::vector<std::string> names = {topic};
   const absl::StatusOr<kafka::MetadataResponse> metadata = client_.Metadata(&names);
   return metadata.ok() &&
-         metadata->topics[0].error_code == kafka::ErrorCode::kUnknownTopicOrPartition;
+         metadata->topics[0].error_code == kafka::ErrorCode::kUnknownTopicOrPartition &&
+         !client::MayBeStale(client_, *metadata);
 }
 
 absl::Status Subscription::Refresh() {
@@ -55,27 +76,16 @@ absl::Status Subscription::Refresh() {
   return status;
 }
 
-std::optional<std::vector<std::string>> Subscription::ListTopics() {
-  const rd_kafka_metadata_t* metadata = nullptr;
-  if (rd_kafka_metadata(&handle_, 1, nullptr, &metadata, kListTopicsTimeout.count()) !=
-      RD_KAFKA_RESP_ERR_NO_ERROR) {
-    return std::nullopt;
-  }
-  std::vector<std::string> topics;
-  for (int i = 0; i < metadata->topic_cnt; ++i) topics.emplace_back(metadata->topics[i].topic);
-  rd_kafka_metadata_destroy(metadata);
-  std::ranges::sort(topics);
-  return topics;
-}
-
 absl::Status Subscription::RefreshMatching() {
   next_refresh_ =
       steady_clock::now() + (matched_.empty() ? kIdleTopicRefreshInterval : kTopicRefreshInterval);
-  std::vector<std::string> topics = ListTopics().value_or(std::vector<std::string>());
-  std::erase_if(topics, [&](const std::string& topic) {
+  std::vector<std::string> topics;
+  for (const auto& [topic, error] :
+       RequestTopics(handle_, /*all_topics=*/true).value_or(TopicErrors())) {
     const bool is_internal = std::ranges::count(kInternalTopics, topic) > 0;
-    return (is_internal && settings_.excludes_internal_topics) || !matches_(topic);
-  });
+    if (is_internal && settings_.excludes_internal_topics) continue;
+    if (matches_(topic)) topics.push_back(topic);
+  }
   if (topics == matched_ || topics.empty()) return absl::OkStatus();
   // The group's coordinator may not know a new topic yet: librdkafka would take it for one
   // without partitions, and not ask again for minutes.
@@ -108,9 +118,10 @@ absl::Status Subscription::RefreshMissing() {
     }
   }
   if (found.empty()) return absl::OkStatus();
-  const auto known = ListTopics();
+  // The response also updates librdkafka's view of the subscription.
+  const std::optional<TopicErrors> known = RequestTopics(handle_, /*all_topics=*/true);
   for (const std::string& topic : found) {
-    if (known && std::ranges::binary_search(*known, topic)) missing_.erase(topic);
+    if (known && known->contains(topic)) missing_.erase(topic);
   }
   return absl::OkStatus();
 }
@@ -118,20 +129,15 @@ absl::Status Subscription::RefreshMissing() {
 // librdkafka would request this metadata up to a second later, would report a missing topic only
 // after 30 s, and would never report a denied one.
 absl::Status Subscription::RefreshAssigned() {
-  const rd_kafka_metadata_t* response = nullptr;
-  if (rd_kafka_metadata(&handle_, /*all_topics=*/0, nullptr, &response,
-                        kListTopicsTimeout.count()) != RD_KAFKA_RESP_ERR_NO_ERROR) {
-    return absl::OkStatus();
-  }
-  const std::unique_ptr<const rd_kafka_metadata_t, decltype(&rd_kafka_metadata_destroy)> metadata(
-      response, rd_kafka_metadata_destroy);
+  const std::optional<TopicErrors> topics = RequestTopics(handle_, /*all_topics=*/false);
+  if (!topics) return absl::OkStatus();
   lacks_assigned_topics_ = false;
-  for (const auto& topic : std::span(metadata->topics, static_cast<size_t>(metadata->topic_cnt))) {
-    if (topic.err == RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED) {
-      return client::TopicAuthorizationError(topic.topic);
+  for (const auto& [topic, error] : *topics) {
+    if (error == RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED) {
+      return client::TopicAuthorizationError(topic);
     }
-    if (topic.err != RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART) continue;
-    owner_.OnError({}, fmt::format("Assigned topic not available: {}", topic.topic));
+    if (error != RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART) continue;
+    owner_.OnError({}, fmt::format("Assigned topic not available: {}", topic));
     lacks_assigned_topics_ = true;
   }
   return absl::OkStatus();

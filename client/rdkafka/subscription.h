@@ -9,7 +9,6 @@
 #pragma once
 
 #include <chrono>
-#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -33,16 +32,14 @@ class Subscription {
   // Refresh then looks for the topics of the assigned partitions until it has found them all.
   void OnAssignedWithoutGroup() { lacks_assigned_topics_ = true; }
 
-  // librdkafka has not found a subscribed topic. True if a broker confirms that it does not exist.
+  // librdkafka has not found a subscribed topic. True if a broker with current metadata confirms
+  // that it does not exist.
   bool OnMissing(const std::string& topic);
 
   // Call it before each poll. It occasionally blocks for a metadata request.
   absl::Status Refresh();
 
  private:
-  // The sorted names of all topics. The response also updates librdkafka's view of the
-  // subscription.
-  std::optional<std::vector<std::string>> ListTopics();
   absl::Status RefreshMatching();
   absl::Status RefreshMissing();
   absl::Status RefreshAssigned();

@@ -86,6 +86,11 @@ TEST_F(StartOffsetsTest, ReadsAGivenPartitionThatIsMissingFromItsBeginning) {
   EXPECT_EQ(network_.now, client::Time()) << "it has not waited for the partition";
 }
 
+TEST_F(StartOffsetsTest, DoesNotBelieveABrokerThatIsCutOffThatAPartitionIsMissing) {
+  network_.unreachable["b1"] = {2, 3};
+  EXPECT_EQ(With({}).FindGiven(At(3, client::kLatest)), Offsets());
+}
+
 TEST_F(StartOffsetsTest, WaitsBrieflyForTheLeaderOfAGivenPartition) {
   network_.AddBroker();
   network_.silent.insert("b2");
