@@ -115,6 +115,7 @@ def test_a_group_offset_from_a_lost_history_is_lowered_although_the_partition_is
     offset, _ = copies.committed(cluster, "workers", "copy")
     assert f"group workers gets offset {offset} in jobs-0" in warnings
     assert [record[4].decode() for record in copies.read(cluster, "copy") if record[1] >= offset] == values
+    assert "group workers" not in store.restore(cluster, "records-only", "--no-groups")
 
     for marker in store.root.glob("*/*/*/start-*"):
         marker.write_text("damaged")
