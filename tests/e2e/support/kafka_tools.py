@@ -4,8 +4,10 @@ One JVM runs them all, one after another: a JVM for each would cost seconds.
 """
 import atexit
 import collections
+import contextlib
 import json
 import select
+import signal
 import subprocess
 
 from support import client_programs
@@ -65,12 +67,21 @@ class Machine:
         ready, _, _ = select.select([self.process.stdout], [], [], seconds)
         line = self.process.stdout.readline() if ready else None
         if not line:
-            self.close()
-            raise AssertionError(f"{name} {arguments} did not end within {seconds} s")
+            raise AssertionError(f"{name} {arguments} did not end within {seconds} s\n{self.dump_and_close()}")
         answer = json.loads(line)
         self.has_leaked = answer.get("leaked", False)
         code = self.process.wait(seconds) if answer["code"] is None else answer["code"]
         return Ended(code, answer["out"], answer["err"])
+
+    def dump_and_close(self):
+        """Returns the JVM's stacks and heap usage, and what the running command has printed."""
+        process = self.process
+        process.send_signal(signal.SIGQUIT)
+        process.terminate()
+        with contextlib.suppress(subprocess.TimeoutExpired):
+            process.communicate(timeout=10)
+        self.close()
+        return process.communicate()[0].decode(errors="replace")
 
     def close(self):
         if self.process is not None:
