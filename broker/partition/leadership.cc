@@ -320,9 +320,12 @@ bool Leadership::AwaitsSuccessor() {
       core.term() > announced_.term || !core.configuration().IsVoter(core.self());
   if (core.leader() != kNoNode || before == kNoNode || !alive || !handed_over) return false;
   // The old leader keeps leading until the successor has stored its term and can request votes.
-  const bool stores_term = core.voted_for() == core.self() && !core.is_hard_state_durable();
-  if (!stores_term && core.role() == raft::Role::kPreCandidate) return false;
-  if (!successor_due_ || stores_term) successor_due_ = context_.shard.now() + kTransferWaitMax;
+  if (core.voted_for() == core.self() && !core.is_hard_state_durable()) {
+    successor_alarm_.ArmNoLaterThan(context_.shard.now() + kTransferWaitMax);
+    return true;
+  }
+  if (core.role() == raft::Role::kPreCandidate) return false;
+  if (!successor_due_) successor_due_ = context_.shard.now() + kTransferWaitMax;
   successor_alarm_.ArmNoLaterThan(*successor_due_);
   return context_.shard.now() < *successor_due_;
 }
