@@ -61,6 +61,9 @@ class Broker {
   virtual std::shared_ptr<const MetadataImage> image() const = 0;
   // Brokers alive and registered where they are, in this broker's view, itself too. Any thread.
   virtual std::set<NodeId> live_brokers() const = 0;
+  // Whether this broker still serves the metadata that it had stored before its start, and expects
+  // a controller to bring it up to date. Any thread.
+  virtual bool is_catching_up() const { return false; }
   // Whether another broker has lost its connections so recently that its partitions are probably
   // still electing their leaders. Any thread.
   virtual bool is_failing_over() const { return false; }

@@ -128,6 +128,9 @@ class Cluster {
   // See Broker's functions with these names.
   std::set<NodeId> live_brokers() const { return WithoutControllers(nodes_.serving()); }
   std::set<NodeId> listed_brokers() const;
+  bool is_catching_up() const {
+    return !caught_up_once() && (!registration_.has_timed_out() || controller() != kNoNode);
+  }
   bool is_failing_over() const { return nodes_.IsFailingOver(); }
   void PingPeers(Task done) { nodes_.PingPeers(std::move(done)); }  // Executor 0.
   bool may_be_cut_off() const { return !nodes_.silent().empty(); }

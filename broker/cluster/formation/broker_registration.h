@@ -2,11 +2,12 @@
 // the local metadata has its current registration, when its ACLs and users are loaded and, for a
 // node that has only run alone, when ClusterFormation::CheckLoneStart has passed.
 //
-// Threads:   executor 0.
+// Threads:   executor 0; caught_up_once and has_timed_out on any.
 // Ownership: the objects that Options refers to outlive it.
 // Errors:    a timeout is retried. A rejected registration goes to Options::on_fatal.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <utility>
@@ -68,8 +69,8 @@ class BrokerRegistration {
   const Options options_;
   bool ready_ = false;
   bool stopping_ = false;
-  bool caught_up_once_ = false;
-  bool has_timed_out_ = false;
+  std::atomic<bool> caught_up_once_ = false;
+  std::atomic<bool> has_timed_out_ = false;
   bool registering_ = false;
   bool was_registered_ = false;  // In the image last passed to WarnIfUnregistered.
   LoneCheck lone_check_ = LoneCheck::kNotStarted;

@@ -1,11 +1,12 @@
 """Brokers that lose their disks, come later, leave, or are two of one number."""
+import functools
 import json
 import time
 
 import kafka
 import pytest
 
-from support import garam_tools, kafka_tools, ledger
+from support import garam_tools, kafka_tools, ledger, two_replicas
 from support.cluster import eventually
 from support.writer import Writers
 from tools.cluster.ports import HOST, free_ports
@@ -170,3 +171,15 @@ def test_offsets_get_replicas_when_brokers_come(make_cluster):
 
     assert eventually(committed, what="the offset is known") == 7
     consumer.close()
+
+
+def test_the_first_response_of_a_restarted_broker_has_a_topic_that_was_created_meanwhile(three):
+    def metadata_of(topic):
+        with three[3].connect() as connection:
+            return connection.metadata([topic])
+
+    for topic in ("first", "second", "third"):
+        three[3].kill()
+        two_replicas.create(three, topic, [1, 2])
+        three[3].start()
+        assert eventually(functools.partial(metadata_of, topic), pause=0.001).topics[topic].error == 0

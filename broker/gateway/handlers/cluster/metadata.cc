@@ -25,6 +25,7 @@ using kafka::MetadataResponse;
 
 // How long a first use waits for its topic; afterwards the client asks again by itself.
 constexpr Duration kCreationWait = Millis(2000);
+constexpr Duration kCatchUpWait = Millis(2000);
 // What a partition takes while the answer is made, more or less.
 constexpr size_t kPartitionBytes = 256;
 constexpr int kPartitionsPerTurn = 200;
@@ -41,6 +42,12 @@ void LeaveOutOffline(MetadataResponse::MetadataResponsePartition& partition) {
   }
 }
 
+std::shared_ptr<const TopicImage> FindRequested(
+    const MetadataImage& image, const MetadataRequest::MetadataRequestTopic& topic) {
+  return topic.topic_id.IsZero() ? image.FindTopic(topic.name.value_or(""))
+                                 : image.FindTopic(topic.topic_id);
+}
+
 class MetadataOperation : public std::enable_shared_from_this<MetadataOperation> {
  public:
   MetadataOperation(RequestPtr request, MetadataRequest message)
@@ -50,7 +57,7 @@ class MetadataOperation : public std::enable_shared_from_this<MetadataOperation>
     std::vector<TopicSpec> specs = TopicsToCreate();
     // A consumer's last question can wait behind its fetch. It must not bring back a topic that was
     // deleted since.
-    if (specs.empty() || request_->ClientIsGone()) return AnswerAfterPing();
+    if (specs.empty() || request_->ClientIsGone()) return RespondAfterCatchUp();
     Broker& broker = request_->broker();
     std::vector<std::string> names;
     for (const TopicSpec& spec : specs) names.push_back(spec.name);
@@ -101,6 +108,22 @@ class MetadataOperation : public std::enable_shared_from_this<MetadataOperation>
     return specs;
   }
 
+  // A topic that a restarted broker lacks may have been created while it was down.
+  void RespondAfterCatchUp() {
+    Broker& broker = request_->broker();
+    const auto is_missing = [&broker](const auto& topic) {
+      return FindRequested(*broker.image(), topic) == nullptr;
+    };
+    if (WantsAll() || !broker.is_catching_up() ||
+        std::ranges::none_of(*message_.topics, is_missing)) {
+      return AnswerAfterPing();
+    }
+    WhenHolds(
+        request_, broker.clock().Mono() + kCatchUpWait,
+        [&broker] { return !broker.is_catching_up(); },
+        [self = shared_from_this()] { self->AnswerAfterPing(); });
+  }
+
   // librdkafka may notice a leader's crash before this broker does. If the response still names
   // that leader, it does not ask again for up to a second.
   void AnswerAfterPing() {
@@ -117,9 +140,7 @@ class MetadataOperation : public std::enable_shared_from_this<MetadataOperation>
     std::set<std::string> names;
     const std::shared_ptr<const MetadataImage> image = request_->broker().image();
     for (const auto& asked : *message_.topics) {
-      const std::shared_ptr<const TopicImage> topic =
-          asked.topic_id.IsZero() ? image->FindTopic(asked.name.value_or(""))
-                                  : image->FindTopic(asked.topic_id);
+      const std::shared_ptr<const TopicImage> topic = FindRequested(*image, asked);
       if (topic != nullptr && IsVisible(topic->name)) names.insert(topic->name);
     }
     WhenFailoverEnds(request_, {names.begin(), names.end()},

@@ -300,6 +300,21 @@ TEST_F(ClusterHandlersTest, MetadataWaitsForANewLeaderOnlyDuringAFailover) {
   EXPECT_EQ(Answer<kafka::MetadataResponse>(4).topics[0].partitions[0].leader_id, 2);
 }
 
+TEST_F(ClusterHandlersTest, ARestartedBrokerCatchesUpBeforeItReportsAMissingTopic) {
+  broker_.catching_up = true;
+  EXPECT_EQ(Metadata(About({"t"}), 4).topics[0].error_code, ErrorCode::kNone);
+  kafka::MetadataRequest message = About({"newer"});
+  message.allow_auto_topic_creation = false;
+  Send(message, 4);
+  home_.RunFor(Millis(20));
+  EXPECT_FALSE(sink_->finished);
+  Create({"newer", 1, 3, {}, {}});
+  UseImage();
+  broker_.catching_up = false;
+  home_.RunFor(Millis(5));
+  EXPECT_EQ(Answer<kafka::MetadataResponse>(4).topics[0].error_code, ErrorCode::kNone);
+}
+
 TEST_F(ClusterHandlersTest, LibrdkafkaIsNotSentToALeaderWhoseCrashItNoticedFirst) {
   broker_.holds_ping = true;
   EXPECT_EQ(Metadata(About({"t"}), 4).topics[0].partitions[1].leader_id, 2);
