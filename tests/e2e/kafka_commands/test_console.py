@@ -466,14 +466,13 @@ def test_a_config_file_may_be_utf_16(healthy, tmp_path):
 
 @pytest.mark.extended
 def test_perf_tests_print_the_same_lines(healthy):
+    """It has no transactions, because Kafka's command can hang after an early commit (docs/design/transactions.md)."""
     for topic in ("perf-k", "perf-g"):
         healthy.create_topic(topic, 3)
     for command, arguments in (
             ("kafka-producer-perf-test", ["--num-records", 5000, "--throughput", -1, "--record-size", 100,
                                           "--warmup-records", 1000, "--command-property", "acks=1", "linger.ms=2"]),
             ("kafka-producer-perf-test", ["--num-records", 50, "--throughput", 100, "--payload-monotonic"]),
-            ("kafka-producer-perf-test", ["--num-records", 50, "--throughput", 100, "--payload-monotonic",
-                                          "--transaction-duration-ms", 100]),
             ("kafka-consumer-perf-test", ["--num-records", 5050]),
             ("kafka-consumer-perf-test", ["--num-records", 1, "--from-latest", "--timeout", 500, "--hide-header"])):
         kafka, garam = (tool.call(command, healthy.bootstrap(), "--topic", f"perf-{mark}", *arguments)

@@ -101,6 +101,7 @@ class TransactionTest {
     var bills = IntStream.range(0, BILLS).mapToObj(Integer::toString).toList();
     template.executeInTransaction(operations -> {
       bills.forEach(bill -> operations.send("bills", bill, bill));
+      operations.flush(); // See docs/clients.md.
       return null;
     });
 
