@@ -172,9 +172,13 @@ absl::Status ReadWhileCoordinated(Client& client, const std::string& prefix, Rep
   return KafkaError(kafka::ErrorCode::kCoordinatorNotAvailable, "the coordinators keep changing");
 }
 
-bool MayBeStale(Client& client, const kafka::MetadataResponse& metadata) {
-  const absl::StatusOr<ReadOnlyState> state = DescribeReadOnly(client, {kGroupOffsetsTopic});
-  return !state.ok() || state->unavailable_brokers.size() >= metadata.brokers.size();
+absl::StatusOr<kafka::MetadataResponse> CurrentMetadata(Client& client,
+                                                        const std::vector<std::string>& topics) {
+  ASSIGN_OR_RETURN(const ReadOnlyState state, DescribeReadOnly(client, topics));
+  if (state.lacks_controller) {
+    return KafkaError(kafka::ErrorCode::kLeaderNotAvailable, "the broker has no controller");
+  }
+  return client.Metadata(&topics);
 }
 
 absl::Status AwaitCurrentMetadata(Client& client) {

@@ -8,9 +8,11 @@
 
 #include <set>
 #include <string>
+#include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "client/core/client.h"
 
 namespace garam::client {
@@ -34,9 +36,10 @@ absl::Status ReadFromCoordinator(Client& client, const std::string& group, Repea
 // right on __consumer_offsets, but Describe on the group ids that begin with `prefix`.
 absl::Status ReadWhileCoordinated(Client& client, const std::string& prefix, RepeatableRead read);
 
-// Whether the broker that sent `metadata` may lack a topic or partition that the cluster has: it
-// misses at least half of the brokers, or no longer responds.
-bool MayBeStale(Client& client, const kafka::MetadataResponse& metadata);
+// The metadata of `topics`, for a decision that depends on a topic's absence. Fails if the broker
+// has no controller, because it may then lack a topic or partition that the cluster has.
+absl::StatusOr<kafka::MetadataResponse> CurrentMetadata(Client& client,
+                                                        const std::vector<std::string>& topics);
 
 // Waits until a broker has all metadata that a Garam cluster has committed, and pins it in the
 // client. Fails if there is no controller. It needs Describe on the cluster, and does nothing for

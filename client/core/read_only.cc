@@ -30,7 +30,8 @@ absl::StatusOr<ReadOnlyState> DescribeReadOnly(Client& client,
   const auto response = client.Send<kafka::DescribeReadOnlyPartitionsResponse>(broker, request);
   if (CodeOf(response.status()) == kafka::ErrorCode::kUnsupportedVersion) return ReadOnlyState();
   RETURN_IF_ERROR(response.status());
-  ReadOnlyState state{.unavailable_brokers = response->unavailable_brokers};
+  ReadOnlyState state{.unavailable_brokers = response->unavailable_brokers,
+                      .lacks_controller = response->lacks_controller};
   for (const auto& topic : response->topics) {
     for (const int32_t index : topic.partitions) state.partitions.insert({topic.name, index});
   }

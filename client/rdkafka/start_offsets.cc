@@ -59,19 +59,25 @@ StartOffsets::Offsets StartOffsets::FindGiven(const Offsets& given) {
   }
   Offsets offsets = Find(exact);  // It resets those that are out of range.
   const MonoTime begin = clock_.Mono();
-  const absl::StatusOr<kafka::MetadataResponse> metadata = client_.Metadata(&topics);
+  absl::StatusOr<kafka::MetadataResponse> metadata = client_.Metadata(&topics);
   if (!metadata.ok()) return offsets;
+  const auto elapsed = std::chrono::ceil<client::milliseconds>(clock_.Mono() - begin);
+  const auto is_missing = [&](const client::TopicPartition& partition) {
+    return metadata.ok() && IsMissing(partition, *metadata);
+  };
+  if (std::ranges::any_of(given, is_missing, &Offsets::value_type::first)) {
+    metadata = client::CurrentMetadata(client_, topics);
+  }
   std::map<int64_t, Partitions> by_time;
   for (const auto& [partition, offset] : given) {
     if (offset >= 0) continue;
-    if (IsMissing(partition, *metadata) && !client::MayBeStale(client_, *metadata)) {
+    if (is_missing(partition)) {
       offsets[partition] = client::kEarliest;  // All of its records will be new.
     } else {
       by_time[offset].push_back(partition);
     }
   }
   // On a slow network, the look-up takes about twice as long as the metadata.
-  const auto elapsed = std::chrono::ceil<client::milliseconds>(clock_.Mono() - begin);
   const client::milliseconds usual = client_.SetApiTimeout(kGivenEndTimeout + 2 * elapsed);
   for (const auto& [time, partitions] : by_time) offsets.merge(List(partitions, time));
   client_.SetApiTimeout(usual);

@@ -58,11 +58,10 @@ bool Subscription::OnMissing(const std::string& topic) {
   if (matches_) return false;
   missing_.insert(topic);
   // librdkafka reports the same error for a topic that has only expired from its cache.
-  const std::vector<std::string> names = {topic};
-  const absl::StatusOr<kafka::MetadataResponse> metadata = client_.Metadata(&names);
+  const absl::StatusOr<kafka::MetadataResponse> metadata =
+      client::CurrentMetadata(client_, {topic});
   return metadata.ok() &&
-         metadata->topics[0].error_code == kafka::ErrorCode::kUnknownTopicOrPartition &&
-         !client::MayBeStale(client_, *metadata);
+         metadata->topics[0].error_code == kafka::ErrorCode::kUnknownTopicOrPartition;
 }
 
 absl::Status Subscription::Refresh() {

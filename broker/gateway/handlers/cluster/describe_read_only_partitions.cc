@@ -25,6 +25,7 @@ class ReadOnlyListing {
     for (const auto& [node, registered] : image->brokers()) {
       if (!available.contains(node)) response_.unavailable_brokers.push_back(node.value());
     }
+    response_.lacks_controller = request_->broker().controller() == kNoNode;
     if (names.empty()) {
       image->ForEachTopic(
           [this](const std::shared_ptr<const TopicImage>& topic) { topics_.push_back(topic); });

@@ -114,6 +114,14 @@ TEST_F(RecoveryHandlersTest, ListsReadOnlyPartitionsAndUnavailableBrokers) {
   EXPECT_THAT(Ask<kafka::DescribeReadOnlyPartitionsResponse>(message, 0).topics, IsEmpty());
 }
 
+TEST_F(RecoveryHandlersTest, ReportsWhetherTheBrokerKnowsAController) {
+  const kafka::DescribeReadOnlyPartitionsRequest message;
+  broker_.controller_node = kNoNode;
+  EXPECT_TRUE(Ask<kafka::DescribeReadOnlyPartitionsResponse>(message, 0).lacks_controller);
+  broker_.controller_node = NodeId(2);
+  EXPECT_FALSE(Ask<kafka::DescribeReadOnlyPartitionsResponse>(message, 0).lacks_controller);
+}
+
 TEST_F(RecoveryHandlersTest, ManyPartitionsAreListedInSeveralSteps) {
   Create({.name = "wide", .num_partitions = 1200});
   broker_.SetImage(image_);
