@@ -175,8 +175,8 @@ absl::Status ReadWhileCoordinated(Client& client, const std::string& prefix, Rep
 absl::StatusOr<kafka::MetadataResponse> CurrentMetadata(Client& client,
                                                         const std::vector<std::string>& topics) {
   ASSIGN_OR_RETURN(const ReadOnlyState state, DescribeReadOnly(client, topics));
-  if (state.lacks_controller) {
-    return KafkaError(kafka::ErrorCode::kLeaderNotAvailable, "the broker has no controller");
+  if (state.may_be_stale) {
+    return KafkaError(kafka::ErrorCode::kLeaderNotAvailable, "the broker's metadata may be stale");
   }
   return client.Metadata(&topics);
 }

@@ -37,7 +37,7 @@ absl::Status ReadFromCoordinator(Client& client, const std::string& group, Repea
 absl::Status ReadWhileCoordinated(Client& client, const std::string& prefix, RepeatableRead read);
 
 // The metadata of `topics`, for a decision that depends on a topic's absence. Fails if the broker
-// has no controller, because it may then lack a topic or partition that the cluster has.
+// has no controller or has just started, because it may then lack a topic or partition that exists.
 absl::StatusOr<kafka::MetadataResponse> CurrentMetadata(Client& client,
                                                         const std::vector<std::string>& topics);
 

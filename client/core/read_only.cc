@@ -31,7 +31,7 @@ absl::StatusOr<ReadOnlyState> DescribeReadOnly(Client& client,
   if (CodeOf(response.status()) == kafka::ErrorCode::kUnsupportedVersion) return ReadOnlyState();
   RETURN_IF_ERROR(response.status());
   ReadOnlyState state{.unavailable_brokers = response->unavailable_brokers,
-                      .lacks_controller = response->lacks_controller};
+                      .may_be_stale = response->may_be_stale};
   for (const auto& topic : response->topics) {
     for (const int32_t index : topic.partitions) state.partitions.insert({topic.name, index});
   }

@@ -17,7 +17,7 @@ namespace garam::client {
 struct ReadOnlyState {
   std::set<TopicPartition> partitions{};
   std::vector<int32_t> unavailable_brokers{};
-  bool lacks_controller = false;
+  bool may_be_stale = false;
 
   // For example "read-only: brokers 2 and 3 are down".
   std::string Text() const;

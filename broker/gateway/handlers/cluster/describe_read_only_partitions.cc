@@ -25,7 +25,8 @@ class ReadOnlyListing {
     for (const auto& [node, registered] : image->brokers()) {
       if (!available.contains(node)) response_.unavailable_brokers.push_back(node.value());
     }
-    response_.lacks_controller = request_->broker().controller() == kNoNode;
+    response_.may_be_stale =
+        request_->broker().controller() == kNoNode || request_->broker().is_catching_up();
     if (names.empty()) {
       image->ForEachTopic(
           [this](const std::shared_ptr<const TopicImage>& topic) { topics_.push_back(topic); });

@@ -86,10 +86,10 @@ TEST_F(StartOffsetsTest, ReadsAGivenPartitionThatIsMissingFromItsBeginning) {
   EXPECT_EQ(network_.now, client::Time()) << "it has not waited for the partition";
 }
 
-TEST_F(StartOffsetsTest, OnlyABrokerWithAControllerCanTellThatAPartitionIsMissing) {
+TEST_F(StartOffsetsTest, OnlyABrokerWithCurrentMetadataCanTellThatAPartitionIsMissing) {
   network_.unreachable["b1"] = {2, 3};
   EXPECT_EQ(With({}).FindGiven(At(3, client::kLatest)), At(3, client::kEarliest));
-  network_.read_only.lacks_controller = true;
+  network_.read_only.may_be_stale = true;
   EXPECT_EQ(With({}).FindGiven(At(3, client::kLatest)), Offsets());
 }
 

@@ -114,12 +114,14 @@ TEST_F(RecoveryHandlersTest, ListsReadOnlyPartitionsAndUnavailableBrokers) {
   EXPECT_THAT(Ask<kafka::DescribeReadOnlyPartitionsResponse>(message, 0).topics, IsEmpty());
 }
 
-TEST_F(RecoveryHandlersTest, ReportsWhetherTheBrokerKnowsAController) {
+TEST_F(RecoveryHandlersTest, MetadataMayBeStaleUntilTheBrokerHasCaughtUpWithAController) {
   const kafka::DescribeReadOnlyPartitionsRequest message;
   broker_.controller_node = kNoNode;
-  EXPECT_TRUE(Ask<kafka::DescribeReadOnlyPartitionsResponse>(message, 0).lacks_controller);
+  EXPECT_TRUE(Ask<kafka::DescribeReadOnlyPartitionsResponse>(message, 0).may_be_stale);
   broker_.controller_node = NodeId(2);
-  EXPECT_FALSE(Ask<kafka::DescribeReadOnlyPartitionsResponse>(message, 0).lacks_controller);
+  EXPECT_FALSE(Ask<kafka::DescribeReadOnlyPartitionsResponse>(message, 0).may_be_stale);
+  broker_.catching_up = true;
+  EXPECT_TRUE(Ask<kafka::DescribeReadOnlyPartitionsResponse>(message, 0).may_be_stale);
 }
 
 TEST_F(RecoveryHandlersTest, ManyPartitionsAreListedInSeveralSteps) {
