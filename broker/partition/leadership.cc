@@ -310,8 +310,8 @@ void Leadership::Reconfigure() {
 }
 
 // During a leadership transfer, the old leader stays announced until its successor leads or another
-// election begins. The wait is bounded: the successor may have missed the transfer, and other
-// brokers keep waiting until they learn that the partition has no leader.
+// election begins. Once the old leader may have stepped down, the wait is bounded: the successor
+// may have missed the transfer, and other brokers wait until they learn that there is no leader.
 bool Leadership::AwaitsSuccessor() {
   const raft::Core& core = context_.replica.core();
   const NodeId before = announced_.leader;
