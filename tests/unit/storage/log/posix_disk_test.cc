@@ -185,6 +185,7 @@ class FullDiskTest : public PosixDiskTest {
   }
   void TearDown() override {
     if (!mounted_) return;
+    pool_.Stop();  // A job releases its files only after it has posted its result.
     ASSERT_EQ(umount2(Mount().c_str(), 0), 0);
   }
 
