@@ -5,6 +5,7 @@ from confluent_kafka.admin import AdminClient, ConfigResource, NewTopic
 from support import kcat
 from support.cluster import await_line, eventually
 from support.object_stores import SECRET_KEY, MockS3, SeaweedFs
+from support.tiering import segments_in
 
 TIERED = {"remote.storage.enable": "true"}
 PROMPT = {"garam.remote.roll.ms": "1", "log.retention.check.interval.ms": "100"}
@@ -61,5 +62,5 @@ def test_objects_are_stored_below_the_prefix(make_cluster, tmp_path, make_store)
         cluster = make_cluster(1, store.settings() | PROMPT | {"rsm.config.key.prefix": "a/b"})
         cluster.start()
         produce_tiered(cluster)
-        eventually(lambda: any("/start-" not in key for key in store.keys("a/b/")), 60, "a segment is uploaded", 0.1)
-        assert store.keys() == store.keys("a/b/")
+        eventually(lambda: segments_in(store.keys()), 60, "a segment is uploaded", 0.1)
+        assert not [key for key in store.keys() if not key.startswith("a/b/")]
