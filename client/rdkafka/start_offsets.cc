@@ -22,6 +22,22 @@ bool IsMissing(const client::TopicPartition& partition, const kafka::MetadataRes
   });
 }
 
+// The partitions that do not exist. `metadata` may be stale, so an absence needs a confirmation.
+std::set<client::TopicPartition> FindMissing(client::Client& client,
+                                             const StartOffsets::Offsets& given,
+                                             const std::vector<std::string>& topics,
+                                             const kafka::MetadataResponse& metadata) {
+  const auto is_missing = [&](const auto& each) { return IsMissing(each.first, metadata); };
+  if (std::ranges::none_of(given, is_missing)) return {};
+  const absl::StatusOr<kafka::MetadataResponse> current = client::CurrentMetadata(client, topics);
+  if (!current.ok()) return {};
+  std::set<client::TopicPartition> missing;
+  for (const auto& [partition, offset] : given) {
+    if (IsMissing(partition, *current)) missing.insert(partition);
+  }
+  return missing;
+}
+
 }  // namespace
 
 bool StartOffsets::AreNeeded() const {
@@ -59,19 +75,14 @@ StartOffsets::Offsets StartOffsets::FindGiven(const Offsets& given) {
   }
   Offsets offsets = Find(exact);  // It resets those that are out of range.
   const MonoTime begin = clock_.Mono();
-  absl::StatusOr<kafka::MetadataResponse> metadata = client_.Metadata(&topics);
+  const absl::StatusOr<kafka::MetadataResponse> metadata = client_.Metadata(&topics);
   if (!metadata.ok()) return offsets;
   const auto elapsed = std::chrono::ceil<client::milliseconds>(clock_.Mono() - begin);
-  const auto is_missing = [&](const client::TopicPartition& partition) {
-    return metadata.ok() && IsMissing(partition, *metadata);
-  };
-  if (std::ranges::any_of(given, is_missing, &Offsets::value_type::first)) {
-    metadata = client::CurrentMetadata(client_, topics);
-  }
+  const std::set<client::TopicPartition> missing = FindMissing(client_, given, topics, *metadata);
   std::map<int64_t, Partitions> by_time;
   for (const auto& [partition, offset] : given) {
     if (offset >= 0) continue;
-    if (is_missing(partition)) {
+    if (missing.contains(partition)) {
       offsets[partition] = client::kEarliest;  // All of its records will be new.
     } else {
       by_time[offset].push_back(partition);
