@@ -430,7 +430,7 @@ cmd_soak() {
   stage "simulator, loss of a majority" majority_loss_simulations
   stage "simulator, tiered storage" tiered_simulations --seconds 300
   stage "fuzzers" fuzzers
-  stage "end-to-end tests, long" run_pytest tests/e2e
+  stage "end-to-end tests, long" parallel_pytest tests/e2e
   stage "end-to-end tests with four shards" four_shard_end_to_end_tests
   stage "package and image, in containers" container_tests
   kubernetes_stage
