@@ -15,6 +15,7 @@ from support.admin_client import admin_call
 from support.cluster import Cluster, eventually
 from support.copies import SECONDS, begin, cut_over, garam, manifest_of, short_timeout
 from support.majority_loss import await_replicated
+from support.share_wire import call_coordinator
 from tools.cluster import wire
 
 SETTINGS = {**copies.SETTINGS, "log.retention.check.interval.ms": 100}
@@ -133,7 +134,7 @@ def test_offsets_are_copied_only_with_the_output_behind_an_open_transaction(sour
 
     job, consumer = begin(source, "job", "job-out"), copies.consumer_of(source, "job")
     # Wait for the group's coordinator: without one, librdkafka's producer can block beyond its timeout.
-    consumer.committed([confluent_kafka.TopicPartition("job-in", 0)], SECONDS)
+    call_coordinator(source, "job", "OffsetFetch", 7, group_id="job", topics=None)
     job.send_offsets_to_transaction([confluent_kafka.TopicPartition("job-in", 0, 1)],
                                     consumer.consumer_group_metadata(), SECONDS)
     job.commit_transaction(SECONDS)

@@ -14,7 +14,8 @@ import sys
 
 
 def say(*what):
-    print(json.dumps(what), flush=True)
+    # One write for each line: a rebalance listener can run in another thread.
+    print(json.dumps(what) + "\n", end="", flush=True)
 
 
 class Stopped(Exception):
