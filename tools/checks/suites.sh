@@ -362,12 +362,20 @@ package_released() {
 }
 
 # tests/stored/ has a directory for each release.
-upgrade_from_releases() {
+build_releases() {
   local release
   for release in tests/stored/*; do build_released "${release##*/}"; done
-  run_pytest -m long \
-    tests/e2e/{upgrade/test_upgrade,storage/test_journal,security/test_peer_ports,console/test_console_setups}.py \
-    tests/e2e/startup/test_safe_stop.py
+}
+
+upgrade_from_releases() {
+  build_releases
+  run_pytest -m long tests/e2e/upgrade
+}
+
+# Tests in several directories need a released broker, and the other stages skip them.
+all_end_to_end_tests() {
+  build_releases
+  parallel_pytest tests/e2e
 }
 
 # Only these profiles take a majority down for long.
@@ -430,7 +438,7 @@ cmd_soak() {
   stage "simulator, loss of a majority" majority_loss_simulations
   stage "simulator, tiered storage" tiered_simulations --seconds 300
   stage "fuzzers" fuzzers
-  stage "end-to-end tests, long" parallel_pytest tests/e2e
+  stage "end-to-end tests, long" all_end_to_end_tests
   stage "end-to-end tests with four shards" four_shard_end_to_end_tests
   stage "package and image, in containers" container_tests
   kubernetes_stage

@@ -3,7 +3,6 @@ import contextlib
 import http.client
 import http.server
 import json
-import os
 import threading
 
 import pytest
@@ -13,6 +12,7 @@ from support import secure
 from support.cluster import PATIENCE
 from support.console import browser, web_console
 from support.console.web_console import Api, base_url
+from support.releases import broker_of
 from tools.cluster.ports import HOST
 
 
@@ -104,10 +104,9 @@ def test_the_user_of_a_certificate_has_the_same_rights_on_every_broker(make_clus
 
 
 @pytest.mark.long
-@pytest.mark.skipif("GARAMD_fe85069" not in os.environ, reason="GARAMD_fe85069 must name that release's broker")
 def test_a_released_broker_is_reported_and_the_others_are_shown(make_cluster):
     cluster = web_console.enable(make_cluster(3))
-    cluster[3].program = os.environ["GARAMD_fe85069"]
+    cluster[3].program = broker_of("fe85069")
     del cluster[3].settings["garam.console.mode"], cluster[3].settings["garam.console.urls"]
     cluster.start()
     brokers = Api(cluster[1]).get("/cluster/events")["brokers"]

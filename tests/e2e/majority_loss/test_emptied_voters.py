@@ -1,5 +1,4 @@
 """Voters return with empty data directories, while other brokers still have the cluster's data."""
-import os
 import shutil
 
 import pytest
@@ -7,6 +6,7 @@ import pytest
 from support import garam_tools, kcat
 from support.cluster import await_line, eventually, refusal
 from support.layouts import health, with_controllers
+from support.releases import broker_of
 from tools.cluster.ports import HOST
 
 FIXED_ID = {"garam.cluster.id": "AAECAwQFBgcICQoLDA0ODw"}
@@ -63,9 +63,7 @@ def recovered_pair(make_cluster, settings):
     pytest.param(1, VOTERS, True, "72d49aba", marks=pytest.mark.extended),
 ])
 def test_emptied_controllers_join_their_cluster_after_a_recovery(make_cluster, count, key, controllers_first, release):
-    creator = os.environ.get(f"GARAMD_{release}")
-    if release and not creator:
-        pytest.skip(f"GARAMD_{release} is not set")
+    creator = release and broker_of(release)
     cluster = make_cluster(1 + count, FIXED_ID)
     broker, controllers = cluster[1], with_controllers(cluster, count, key)
     for node in cluster.brokers.values():
@@ -218,7 +216,7 @@ def upgrade(node):
 @pytest.mark.parametrize("history", ["newer-topic", "older-topic", "newer-broker"])
 def test_the_manual_repairs_a_cluster_that_a_release_formed_twice(make_cluster, history, upgraded_first):
     """Follows "A cluster that was formed twice" in docs/upgrade.md."""
-    release = os.environ.get("GARAMD_72d49aba") or pytest.skip("GARAMD_72d49aba is not set")
+    release = broker_of("72d49aba")
     cluster = make_cluster(3, FIXED_ID)
     broker, (controller,) = cluster[1], with_controllers(cluster, 1, VOTERS)
 
