@@ -52,7 +52,11 @@ class Watched:
 
     def calls(self, ui, group):
         """[name, milliseconds, how it went] of each call of the UI."""
-        command = [*client_programs.ui(ui), self.cluster.bootstrap(), TOPIC, self.idle_group(group)]
+        bootstrap = self.cluster.bootstrap()
+        if ui == "console":
+            # franz-go sends some requests to each bootstrap server in turn, and does not retry them elsewhere.
+            bootstrap = ",".join(f"{broker.host}:{broker.port}" for broker in self.cluster.running())
+        command = [*client_programs.ui(ui), bootstrap, TOPIC, self.idle_group(group)]
         try:
             ended = subprocess.run(command, capture_output=True, text=True, timeout=WAIT * PATIENCE)
         except subprocess.TimeoutExpired as hung:
