@@ -178,7 +178,9 @@ class TieredClusterTest : public ::testing::Test {
     for (int empty = 0; from < end;) {
       const absl::StatusOr<ReadResult> read = FetchOn(node, {ItemOn(node, from)}).front();
       // The error of an earlier attempt is reported while the next one runs.
-      if (!read.ok()) ASSERT_THAT(read, FailsWith(Errc::kStorage));
+      if (!read.ok()) {
+        ASSERT_THAT(read, FailsWith(Errc::kStorage));
+      }
       if (!read.ok() || read->batches.empty()) {
         ASSERT_LT(++empty, 20) << "at offset " << from << ": " << read.status();
         continue;
