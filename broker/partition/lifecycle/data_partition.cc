@@ -94,6 +94,7 @@ void DataPartition::Stop(const absl::Status& reason, Task closed) {
 void DataPartition::Abandon() {
   context_.remote = nullptr;
   tiering_.reset();
+  writer_.Abandon();
   closing_.reset();
 }
 

@@ -185,6 +185,15 @@ TEST_F(TransactionsTest, ALeaderWithoutAQuorumCannotConfirmItsLeadership) {
   EXPECT_FALSE(confirm(*alone).ok());
 }
 
+// A share fetch owns its partitions while it waits for the confirmation.
+TEST_F(TransactionsTest, APendingConfirmationDoesNotKeepThePartitionOfAKilledBroker) {
+  const std::weak_ptr<Partition> partition = Leader();
+  Leader()->ConfirmLeader(cluster_.clock().Mono() + Millis(500),
+                          [owner = Leader()](const absl::Status&) { ADD_FAILURE(); });
+  cluster_.Kill(cluster_.LeaderOf("t"));
+  EXPECT_TRUE(partition.expired());
+}
+
 TEST_F(TransactionsTest, TransactionsSurviveALeaderChange) {
   Write(5, 0);
   EXPECT_TRUE(Abort(5).ok());
