@@ -201,7 +201,7 @@ def test_an_unclean_election_of_one_of_three_replicas(make_cluster, way):
         elected = garam_tools.call("kafka-leader-election", address(cluster), "--election-type", "unclean",
                                    "--topic", "unclean", "--partition", 0)
         assert elected.code == 0, elected
-    # If broker 1 was the leader, it would keep a record from before the election, and kcat's retry of it.
+    # Broker 1 could store an earlier write twice: once as the old leader, and again when kcat retries.
     await_line(cluster[1], "became the leader, because a recovery or an unclean election chose it")
     kcat.produce(address(cluster), "unclean", b"after\n")
     for node in (2, 3):
