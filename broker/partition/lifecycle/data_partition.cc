@@ -175,6 +175,7 @@ void DataPartition::UpdateLeaderless() {
 // A read-only group coordinator decides itself which offsets may be outdated.
 void DataPartition::ConfirmLeader(MonoTime deadline,
                                   absl::AnyInvocable<void(absl::Status) &&> done) {
+  if (!context_.open) return std::move(done)(NotLeader());
   if (context_.read_only() && groups_ != nullptr) return std::move(done)(absl::OkStatus());
   writer_.ConfirmLeader(deadline, std::move(done));
 }

@@ -194,6 +194,23 @@ TEST_F(TransactionsTest, APendingConfirmationDoesNotKeepThePartitionOfAKilledBro
   EXPECT_TRUE(partition.expired());
 }
 
+// A request from another shard can reach a partition that has stopped meanwhile.
+TEST_F(TransactionsTest, AStoppedLeaderRefusesAConfirmationAtOnce) {
+  const std::shared_ptr<Partition> partition = Leader();
+  const NodeId node = cluster_.LeaderOf("t");
+  ASSERT_EQ(Write(5, 0), 0);
+  ASSERT_FALSE(cluster_.SegmentsOf(node, "t").empty());
+  BrokerCore& broker = cluster_.core(node);
+  const MonoTime deadline = cluster_.clock().Mono() + Millis(5000);
+  broker.AskController(DeleteTopics{{broker.image()->FindTopic("t")->id}}, deadline, 0,
+                       [](const auto&) {});
+  ASSERT_TRUE(cluster_.RunUntil([&] { return cluster_.SegmentsOf(node, "t").empty(); }));
+  const auto result = std::make_shared<absl::Status>();
+  partition->ConfirmLeader(deadline,
+                           [result](absl::Status status) { *result = std::move(status); });
+  EXPECT_EQ(ErrcOf(*result), Errc::kNotLeader);
+}
+
 TEST_F(TransactionsTest, TransactionsSurviveALeaderChange) {
   Write(5, 0);
   EXPECT_TRUE(Abort(5).ok());
