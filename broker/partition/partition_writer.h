@@ -4,7 +4,8 @@
 //
 // Threads:   the partition's shard.
 // Ownership: a part of DataPartition; the objects that it refers to must outlive it.
-// Errors:    each `done` is called exactly once; broker/partition/partition.h lists the errors.
+// Errors:    each `done` is called exactly once, unless the writer is abandoned;
+//            broker/partition/partition.h lists the errors.
 #pragma once
 
 #include <deque>

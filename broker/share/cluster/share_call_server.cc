@@ -52,12 +52,12 @@ void CallCoordinator(GroupCoordinator& coordinator, ShareCall call, ShareCallDon
       });
 }
 
-void ServeAtCoordinator(const std::shared_ptr<Partition>& partition, ShareCall call,
-                        ShareCallDone done) {
-  partition->AwaitCoordinator([partition, call = std::move(call),
-                               done = std::move(done)](const absl::Status& ready) mutable {
+void ServeAtCoordinator(Partition& partition, ShareCall call, ShareCallDone done) {
+  // The partition stores the callback, so the callback must not own the partition.
+  partition.AwaitCoordinator([&partition, call = std::move(call),
+                              done = std::move(done)](const absl::Status& ready) mutable {
     if (!ready.ok()) return std::move(done)(ready);
-    const bool coordinates = partition->WithGroups([&](GroupCoordinator& coordinator) {
+    const bool coordinates = partition.WithGroups([&](GroupCoordinator& coordinator) {
       CallCoordinator(coordinator, std::move(call), std::exchange(done, nullptr));
     });
     if (coordinates) return;
@@ -133,7 +133,7 @@ void ShareCallServer::ServeCall(const std::shared_ptr<Partition>& partition, Sha
   } else if (std::holds_alternative<FindEndCall>(call.body)) {
     std::move(done)(FindEndAndEpochs(*partition));
   } else {
-    ServeAtCoordinator(partition, std::move(call), std::move(done));
+    ServeAtCoordinator(*partition, std::move(call), std::move(done));
   }
 }
 

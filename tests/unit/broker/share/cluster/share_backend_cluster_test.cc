@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "broker/share/cluster/share_call_server.h"
 #include "broker/share/share_service.h"
 #include "common/records/batch_bytes.h"
 #include "common/testing/status_matchers.h"
@@ -93,6 +94,33 @@ TEST_F(ShareBackendClusterTest, ALetterWaitsWhileItsRecordCannotBeRead) {
   EXPECT_THAT(Await<absl::StatusOr<Offset>>(write), FailsWith(Errc::kStorage));
   source->read_error = absl::OkStatus();
   EXPECT_EQ(Await<absl::StatusOr<Offset>>(write), absl::StatusOr<Offset>(Offset(0)));
+}
+
+TEST_F(ShareBackendClusterTest, ACallThatAwaitsATakeoverDoesNotKeepThePartitionOfAKilledBroker) {
+  const std::string topic(kOffsetsTopic);
+  ASSERT_TRUE(cluster_.CreateTopic(topic));
+  const auto call_waits = [&](NodeId node) {
+    if (!cluster_.running(node)) return false;
+    const ShareCallServer server({{nullptr},
+                                  cluster_.clock(),
+                                  [&](RaftGroupId) { return cluster_.PartitionOn(node, topic); },
+                                  nullptr,
+                                  nullptr});
+    const auto waits = std::make_shared<bool>(true);
+    server.Serve({ShareCall()}, 0, [waits](const auto&) { *waits = false; });
+    return *waits;
+  };
+  cluster_.Kill(cluster_.LeaderOf(topic));
+  NodeId elected = kNoNode;
+  ASSERT_TRUE(cluster_.RunUntil([&] {
+    for (const int node : {1, 2, 3}) {
+      if (call_waits(NodeId(node))) elected = NodeId(node);
+    }
+    return elected != kNoNode;
+  }));
+  const std::weak_ptr<Partition> partition = cluster_.PartitionOn(elected, topic);
+  cluster_.Kill(elected);
+  EXPECT_TRUE(partition.expired());
 }
 
 TEST_F(ShareBackendClusterTest, MalformedAndUnexpectedMessagesFromAPeerAreHarmless) {
