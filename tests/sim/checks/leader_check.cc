@@ -67,6 +67,8 @@ void LeaderCheck::CheckSuccessor(const SimNode& leader, const raft::Core& core) 
   if (!other.running() || KnowsLaterRecovery(other, core)) return;
   other.ForEachReplica([&](const Replica& replica) {
     if (replica.group() != core.group() || replica.core().in_doubt()) return;
+    // A paused leader does not know that it was deposed, and its successor may remove this replica.
+    if (replica.core().terms().TermAt(replica.core().last_index()) > core.term()) return;
     if (MayLead(replica.core(), witness, *members.witness) &&
         replica.core().last_index() >= core.commit_index()) {
       return;
