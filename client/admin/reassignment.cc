@@ -28,7 +28,7 @@ MoveGoal GoalOf(const ClusterView& view) {
 absl::Status CheckRestorationKeepsGoal(const ClusterView& view, const Placement& placement,
                                        const MoveGoal& goal) {
   const auto found = view.restorations.find({placement.topic, placement.partition});
-  if (found == view.restorations.end() || found->second <= placement.replicas.size()) {
+  if (found == view.restorations.end() || found->second == placement.replicas.size()) {
     return absl::OkStatus();
   }
   const auto conflict = [&found](std::string_view result) {
@@ -37,6 +37,11 @@ absl::Status CheckRestorationKeepsGoal(const ClusterView& view, const Placement&
         fmt::format("{} is being restored to {} replicas after a recovery, so {}",
                     found->first.ToString(), found->second, result));
   };
+  if (found->second < placement.replicas.size()) {
+    if (goal.replicas != placement.replicas.size()) return absl::OkStatus();
+    return client::WithHint(conflict("it loses one when every replica has caught up"),
+                            "Start its brokers and try again, or name only other topics.");
+  }
   if (goal.replicas == placement.replicas.size()) {
     return client::WithHint(conflict("it gets another one when a broker is available"),
                             "Add a broker and try again, or name only other topics.");

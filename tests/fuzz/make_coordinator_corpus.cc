@@ -83,7 +83,7 @@ class Cluster {
                    live_));
     moving_ = image_->EncodeSnapshot();
     const PartitionImage& moved = image_->FindTopic("b.c")->partitions[0];
-    Take(PlanMembersReached(*image_, moved.group, moved.wish));
+    Take(PlanMembersReached(*image_, moved.group, moved.wish, live_));
     Take(*VoterWatch(Duration::zero()).Look(*image_, {NodeId(4)}, MonoTime()));
     Take(*PlanUnregisterBroker(*image_, {}, NodeId(4)));
     topic_ = image_->FindTopic("a")->id;

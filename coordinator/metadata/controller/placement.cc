@@ -22,6 +22,15 @@ size_t TakersOf(const MetadataImage& image, const std::set<NodeId>& live,
       }));
 }
 
+size_t CountInRackOf(const MetadataImage& image, const ReplicaImage& replica,
+                     const std::vector<ReplicaImage>& replicas) {
+  const auto rack_of = [&image](const ReplicaImage& each) {
+    const BrokerImage* const broker = image.FindBroker(each.node);
+    return broker == nullptr ? std::nullopt : broker->rack;
+  };
+  return static_cast<size_t>(std::ranges::count(replicas, rack_of(replica), rack_of));
+}
+
 Placement::Placement(const MetadataImage& image, const std::set<NodeId>& live, Random& random) {
   for (const auto& [node, broker] : image.brokers()) {
     const AssignedCounts assigned = image.AssignedTo(node);

@@ -22,6 +22,9 @@ std::vector<NodeId> NodesOf(const std::vector<ReplicaImage>& replicas);
 // Live brokers that are none of `replicas`.
 size_t TakersOf(const MetadataImage& image, const std::set<NodeId>& live,
                 const std::vector<NodeId>& replicas);
+// Those of `replicas` that share the rack of `replica`. Brokers without a rack share one.
+size_t CountInRackOf(const MetadataImage& image, const ReplicaImage& replica,
+                     const std::vector<ReplicaImage>& replicas);
 
 class Placement {
  public:

@@ -1,11 +1,14 @@
 #include "coordinator/metadata/controller/reassignment.h"
 
 #include <algorithm>
+#include <iterator>
 #include <set>
 
 #include "absl/strings/str_cat.h"
 #include "common/status.h"
 #include "coordinator/metadata/controller/controller_messages.h"
+#include "coordinator/metadata/controller/placement.h"
+#include "coordinator/metadata/controller/recovery.h"
 #include "coordinator/metadata/image/metadata_codec.h"
 #include "coordinator/metadata/image/partition_state.h"
 #include "proto/controller.pb.h"
@@ -91,6 +94,22 @@ absl::Status CheckNotBeingRestored(const PartitionImage& partition,
                                 partition.replicas_wanted, " after a recovery"));
 }
 
+// Removes replicas that do not work first, then those whose rack has another one, and otherwise the
+// last, which is where a recovery adds its leader.
+std::vector<ReplicaImage> WithoutSurplus(const MetadataImage& image,
+                                         const PartitionImage& partition,
+                                         const std::set<NodeId>& working) {
+  std::vector<ReplicaImage> kept = partition.target;
+  const auto importance = [&](const ReplicaImage& replica) {
+    return std::pair(working.contains(replica.node), CountInRackOf(image, replica, kept) == 1);
+  };
+  while (kept.size() > partition.replicas_wanted) {
+    const auto least = std::ranges::min_element(kept.rbegin(), kept.rend(), {}, importance);
+    kept.erase(std::next(least).base());
+  }
+  return kept;
+}
+
 }  // namespace
 
 // Whoever was a target before stays until its group is known not to have it.
@@ -152,19 +171,26 @@ absl::StatusOr<std::string> PlanMove(const MetadataImage& image, const MoveSpec&
     return std::string();
   }
   // An operator who chooses another replication factor ends the restoration of the earlier one.
-  const bool overrides =
-      partition.replicas_wanted > 0 && wanted.size() != partition.destination().size();
+  const bool removes_surplus =
+      HasSurplusReplicas(partition) && wanted.size() == partition.replicas_wanted;
+  const bool overrides = partition.replicas_wanted > 0 && !removes_surplus &&
+                         wanted.size() != partition.destination().size();
   if (overrides) return Redirect(partition, wanted, /*replicas_wanted=*/0);
   RETURN_IF_ERROR(CheckNotBeingRestored(partition, *spec.replicas, live));
   return Redirect(partition, wanted);
 }
 
-std::string PlanMembersReached(const MetadataImage& image, RaftGroupId group, LogIndex wish) {
+std::string PlanMembersReached(const MetadataImage& image, RaftGroupId group, LogIndex wish,
+                               const std::set<NodeId>& working) {
   const GroupPlace* place = image.FindGroup(group);
   if (place == nullptr) return "";
   const PartitionImage& partition = place->image();
   if (partition.target.empty() || partition.wish != wish) return "";
-  return ChangeCommand(group, partition.target, {});
+  if (!HasSurplusReplicas(partition) || partition.target.size() <= partition.replicas_wanted) {
+    return ChangeCommand(group, partition.target, {});
+  }
+  // Every replica has joined the Raft group, so no removed one has the only copy of a record.
+  return ChangeCommand(group, partition.target, WithoutSurplus(image, partition, working));
 }
 
 absl::StatusOr<MoveReplicas::Reply> MoveReplicas::Plan(ControllerTurn& turn) const {
@@ -203,7 +229,9 @@ absl::StatusOr<MoveReplicas> MoveReplicas::Read(const controller::Request& proto
 }
 
 absl::StatusOr<MembersReached::Reply> MembersReached::Plan(ControllerTurn& turn) const {
-  RETURN_IF_ERROR(turn.propose(PlanMembersReached(*turn.image, group, wish)));
+  std::set<NodeId> working = turn.live;
+  std::erase_if(working, [&](NodeId node) { return !CanAppend(turn.replicas, node, group); });
+  RETURN_IF_ERROR(turn.propose(PlanMembersReached(*turn.image, group, wish, working)));
   return Reply();
 }
 

@@ -39,8 +39,11 @@ absl::StatusOr<std::string> PlanMove(const MetadataImage& image, const MoveSpec&
                                      const std::set<NodeId>& live);
 
 // The leader of `group` says that what `wish` wanted is so. The command that ends the move; empty
-// when another one has been made since, or none is under way.
-std::string PlanMembersReached(const MetadataImage& image, RaftGroupId group, LogIndex wish);
+// when another one has been made since, or none is under way. If a recovery has left surplus
+// replicas, the command also starts the move that removes them. It prefers to keep those on the
+// `working` brokers.
+std::string PlanMembersReached(const MetadataImage& image, RaftGroupId group, LogIndex wish,
+                               const std::set<NodeId>& working);
 
 // The command that moves the partition to `wanted`, and sets its `replicas_wanted` if that is
 // given.

@@ -226,14 +226,29 @@ absl::StatusOr<std::string> PlanRecoverPartition(const MetadataImage& image,
     recovery.leader = chosen->first;
   }
   add(recovery.leader);
-  const size_t wanted = std::max<size_t>(partition.replicas_wanted, partition.destination().size());
+  const size_t wanted = FactorToRestore(partition);
   metadata::Command command = NewCommand(kRecoveryLevel);
   metadata::RecoverPartition& recover = *command.mutable_recover_partition();
   recover.set_group(partition.group.value());
   *recover.mutable_replicas() = ToProto(replicas);
   *recover.mutable_recovery() = ToProto(recovery);
-  recover.set_replicas_wanted(wanted > replicas.size() ? static_cast<uint32_t>(wanted) : 0);
+  recover.set_replicas_wanted(wanted != replicas.size() ? static_cast<uint32_t>(wanted) : 0);
   return command.SerializeAsString();
+}
+
+bool HasSurplusReplicas(const PartitionImage& partition) {
+  return partition.recovery && partition.recovery->leader != kNoNode &&
+         partition.replicas_wanted > 0 && partition.replicas_wanted < partition.replicas.size();
+}
+
+size_t FactorToRestore(const PartitionImage& partition) {
+  if (HasSurplusReplicas(partition)) return partition.replicas_wanted;
+  return std::max<size_t>(
+      {partition.replicas_wanted, partition.replicas.size(), partition.target.size()});
+}
+
+bool CanAppend(const ReplicaView& view, NodeId node, RaftGroupId group) {
+  return !view.has_failed(node, group) && !view.full.contains(node) && !view.hung.contains(node);
 }
 
 absl::StatusOr<FenceBrokers> PlanFencing(const MetadataImage& image, const std::set<NodeId>& lost,

@@ -38,11 +38,22 @@ std::string NotReported(NodeId node, const TopicImage& topic, int32_t partition)
 NodeId NodeWithNewerMetadata(LogIndex applied, const ReplicaView& view);
 
 // The command that restarts the partition from `survivors.best`, or with an empty log if that is
-// kNoNode. It removes the replicas of fenced brokers.
+// kNoNode. It removes the replicas of fenced brokers, and cancels a reassignment.
 absl::StatusOr<std::string> PlanRecoverPartition(const MetadataImage& image,
                                                  const PartitionImage& partition,
                                                  const Survivors& survivors,
                                                  const std::set<NodeId>& available);
+
+// Whether a recovery has added its leader beyond the replication factor. PlanMembersReached removes
+// the surplus.
+bool HasSurplusReplicas(const PartitionImage& partition);
+
+// The replication factor that the partition gets back after it has lost brokers. A move in progress
+// can raise it, but not lower it.
+size_t FactorToRestore(const PartitionImage& partition);
+
+// False if the node's replica of the group has failed, or if its disk is full or hangs.
+bool CanAppend(const ReplicaView& view, NodeId node, RaftGroupId group);
 
 // The request that declares the brokers `lost`; it has no brokers if all are fenced already.
 // kInvalidRequest if one of them responds, or if another node is not available. kLeaderNotReady if

@@ -26,6 +26,55 @@ bool HasFenced(const MetadataImage& image, const PartitionImage& partition) {
          std::ranges::any_of(partition.target, is_fenced);
 }
 
+// Those of `replicas` whose brokers still have the same data directories.
+std::vector<ReplicaImage> Existing(const MetadataImage& image, std::vector<ReplicaImage> replicas) {
+  std::erase_if(replicas, [&image](const ReplicaImage& replica) {
+    const BrokerImage* const broker = image.FindBroker(replica.node);
+    return broker == nullptr || broker->incarnation != replica.incarnation;
+  });
+  return replicas;
+}
+
+// Adds outgoing replicas to `target` in place of fenced ones, because the move would delete logs
+// that are needed again. A replica that cannot append could stop all commits, so it is not added.
+void KeepOutgoing(const MetadataImage& image, const PartitionImage& partition,
+                  const ReplicaView& view, std::vector<ReplicaImage>& target) {
+  std::vector<ReplicaImage> outgoing = Existing(image, partition.replicas);
+  std::erase_if(outgoing, [&](const ReplicaImage& replica) {
+    const NodeId node = replica.node;
+    return std::ranges::count(target, node, &ReplicaImage::node) > 0 ||
+           !view.available.contains(node) || !CanAppend(view, node, partition.group);
+  });
+  const auto in_same_rack = [&](const ReplicaImage& replica) {
+    return CountInRackOf(image, replica, target);
+  };
+  while (target.size() < FactorToRestore(partition) && !outgoing.empty()) {
+    const auto best = std::ranges::min_element(outgoing, {}, in_same_rack);
+    target.push_back(*best);
+    outgoing.erase(best);
+  }
+}
+
+// The command that moves the partition to `target`, the rest of its destination. It cancels the
+// move if nothing is left of that, or if the move lowers the replication factor.
+std::optional<std::string> MoveToRemaining(const MetadataImage& image,
+                                           const PartitionImage& partition, const ReplicaView& view,
+                                           std::vector<ReplicaImage> target) {
+  const size_t factor = FactorToRestore(partition);
+  const size_t planned =
+      std::max<size_t>(partition.replicas_wanted, partition.destination().size());
+  if (target.empty() || planned < partition.replicas.size()) {
+    target = Existing(image, partition.replicas);
+  } else {
+    KeepOutgoing(image, partition, view, target);
+  }
+  // The leader belongs to an abandoned move.
+  if (target.empty()) target = Existing(image, partition.leaving);
+  if (target.empty()) return std::nullopt;
+  if (target.size() >= factor) return Redirect(partition, target);
+  return Redirect(partition, target, static_cast<uint32_t>(factor));
+}
+
 // The next command for a partition that has a fenced replica, or nothing if it must wait.
 std::optional<absl::StatusOr<std::string>> WithoutFenced(const MetadataImage& image,
                                                          const PartitionImage& partition,
@@ -45,9 +94,7 @@ std::optional<absl::StatusOr<std::string>> WithoutFenced(const MetadataImage& im
   } else {
     // It is being moved.
     if (remaining.size() == partition.destination().size()) return std::nullopt;
-    const auto wanted = static_cast<uint32_t>(partition.destination().size());
-    return Redirect(partition, remaining.empty() ? partition.replicas : remaining,
-                    std::max(partition.replicas_wanted, wanted));
+    return MoveToRemaining(image, partition, view, std::move(remaining));
   }
   return PlanRecoverPartition(image, partition, survivors, view.available);
 }

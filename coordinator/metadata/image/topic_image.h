@@ -33,7 +33,7 @@ struct PartitionRecovery {
   // The command's index. A replica with this `since` keeps its broker's log of the partition.
   LogIndex index{};
   Term term{};  // The first term after the recovery.
-  // The replica that starts as the only voter. kNoNode once the other replicas have joined it.
+  // The replica that starts as the only voter. kNoNode once the partition has no target.
   NodeId leader = kNoNode;
   bool empty = false;  // The leader starts with an empty log.
   friend bool operator==(const PartitionRecovery&, const PartitionRecovery&) = default;
@@ -54,7 +54,7 @@ struct PartitionImage {
   // replicas has one. It is in none of the lists above, and Find does not return it.
   std::optional<ReplicaImage> witness{};
   std::optional<PartitionRecovery> recovery{};
-  // The replication factor that the controller restores after lost brokers were removed, or 0.
+  // The replication factor that the controller restores, by adding or removing replicas, or 0.
   uint32_t replicas_wanted = 0;
 
   // The replicas once any move in progress has finished.

@@ -300,6 +300,33 @@ TEST_F(FiveBrokersTest, TheOtherReplicasKeepTheirLogsIfTheElectedOneIsLost) {
   EXPECT_EQ(Write(), Offset(4));
 }
 
+TEST_F(FiveBrokersTest, AnElectedReplicaOfACancelledMoveLeavesAfterTheOthersHaveItsRecords) {
+  const NodeId unfinished(5);
+  survivor_ = NodeId(4);
+  StartWithRecords(3);
+  ASSERT_TRUE(cluster_.Move("t", {kOne, kTwo}));
+  cluster_.Kill(unfinished);
+  ASSERT_THAT(Ask(kThree, MoveReplicas{{{"t", 0, {{survivor_, unfinished}}}}}), Each(IsOk()));
+  Pass(5000);
+  cluster_.Kill(kOne);
+  cluster_.Kill(kTwo);
+  cluster_.Start(unfinished);
+  Pass(5000);
+  ASSERT_THAT(Ask(kThree, RecoverPartitions{{Group()}, /*ignore_down=*/true}), Each(IsOk()));
+  ASSERT_EQ(Write(), Offset(3));
+  ASSERT_EQ(cluster_.LeaderOf("t"), survivor_);
+  const std::map<Offset, std::string> records = cluster_.ReadAll("t");
+  cluster_.Start(kOne);
+  Pass(10'000);
+  EXPECT_THAT(cluster_.ReplicasOf("t"), ElementsAre(kOne, kTwo, survivor_));
+  cluster_.Start(kTwo);
+  ASSERT_TRUE(cluster_.RunUntil([&] { return cluster_.SegmentsOf(survivor_, "t").empty(); }));
+  ASSERT_TRUE(cluster_.RunUntil([&] { return cluster_.ReplicasOf("t").size() == 2; }));
+  ASSERT_TRUE(HasInSyncReplicas(2));
+  EXPECT_THAT(cluster_.ReplicasOf("t"), ElementsAre(kOne, kTwo));
+  EXPECT_EQ(cluster_.ReadAll("t"), records);
+}
+
 TEST_F(FiveBrokersTest, ALeaderWhoseFollowersHaveEmptyDisksBecomesReadOnly) {
   StartWithRecords(3);
   const NodeId leader = cluster_.LeaderOf("t");

@@ -105,7 +105,7 @@ class ClusterFixture : public ::testing::Test {
       if (partition.target.empty() || moving.size() == count_max) return;
       moving.emplace_back(partition.group, partition.wish);
     });
-    for (const auto& [group, wish] : moving) Apply(PlanMembersReached(*image_, group, wish));
+    for (const auto& [group, wish] : moving) Apply(PlanMembersReached(*image_, group, wish, live_));
   }
   template <class Visit>
   void ForEachPartition(Visit visit) const {

@@ -192,6 +192,14 @@ TEST_F(GaramClusterTest, APlanFailsIfARestorationCouldUndoIt) {
   }
 }
 
+TEST_F(GaramClusterTest, APlanCannotKeepAReplicaThatARecoveryWillRemove) {
+  AddTopic("orders", {1});
+  network_.read_only.restorations = {{"orders", 0, 2}};
+  EXPECT_EQ(Run("cluster reassign --by-count --replicas 3"), 1);
+  EXPECT_THAT(err_.str(), HasSubstr("so it loses one"));
+  EXPECT_EQ(Run("cluster reassign --by-count --replicas 2"), 0) << err_.str();
+}
+
 TEST_F(GaramClusterTest, ARestorationAllowsThePlansThatItCannotUndo) {
   brokers_ = down_ = 4;
   AddTopic("orders", {1});

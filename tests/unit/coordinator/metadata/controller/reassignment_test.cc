@@ -55,7 +55,7 @@ TEST_F(ReassignmentTest, AMoveSetsTheTargetAndItsEndTheReplicas) {
   EXPECT_THAT(Nodes(partition().replicas), ElementsAre(1, 2, 3));
   EXPECT_THAT(Nodes(partition().target), ElementsAre(2, 3, 4));
   EXPECT_TRUE(Has(4));
-  Apply(PlanMembersReached(*image_, partition().group, partition().wish));
+  Apply(PlanMembersReached(*image_, partition().group, partition().wish, live_));
   EXPECT_THAT(Nodes(partition().replicas), ElementsAre(2, 3, 4));
   EXPECT_THAT(partition().target, IsEmpty());
   EXPECT_THAT(Nodes(partition().founders), ElementsAre(1, 2, 3));
@@ -77,7 +77,7 @@ TEST_F(ReassignmentTest, WhoComesBackIsNotWhoLeft) {
   const LogIndex moved = image_->applied_index();
   EXPECT_EQ(partition().target[0].since, LogIndex(0));
   EXPECT_EQ(partition().target[2].since, moved);
-  Apply(PlanMembersReached(*image_, partition().group, partition().wish));
+  Apply(PlanMembersReached(*image_, partition().group, partition().wish, live_));
   EXPECT_EQ(partition().replicas[2].since, moved);
   Move(To({1, 2, 3}));
   EXPECT_EQ(partition().target[0].since, image_->applied_index());
@@ -90,9 +90,9 @@ TEST_F(ReassignmentTest, TheEndOfAnEarlierWishEndsNothing) {
   const LogIndex first = partition().wish;
   Move(To({2, 3, 5}));
   Move(To({2, 3, 4}));
-  EXPECT_EQ(PlanMembersReached(*image_, partition().group, first), "");
-  EXPECT_EQ(PlanMembersReached(*image_, RaftGroupId(999), partition().wish), "");
-  EXPECT_NE(PlanMembersReached(*image_, partition().group, partition().wish), "");
+  EXPECT_EQ(PlanMembersReached(*image_, partition().group, first, live_), "");
+  EXPECT_EQ(PlanMembersReached(*image_, RaftGroupId(999), partition().wish, live_), "");
+  EXPECT_NE(PlanMembersReached(*image_, partition().group, partition().wish, live_), "");
 }
 
 TEST_F(ReassignmentTest, AnotherOrderIsAnotherPreferredLeaderAndMovesNothing) {
@@ -117,7 +117,7 @@ TEST_F(ReassignmentTest, UndoingAMoveKeepsItsNewcomersUntilTheGroupIsRidOfThem) 
   EXPECT_THAT(partition().leaving, IsEmpty());  // Wanted again.
   Move(To({1, 2, 5}));
   EXPECT_THAT(Nodes(partition().leaving), ElementsAre(4));
-  Apply(PlanMembersReached(*image_, partition().group, partition().wish));
+  Apply(PlanMembersReached(*image_, partition().group, partition().wish, live_));
   EXPECT_THAT(partition().leaving, IsEmpty());
 }
 

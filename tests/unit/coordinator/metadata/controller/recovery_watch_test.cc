@@ -2,7 +2,9 @@
 
 #include <cstdint>
 #include <limits>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "coordinator/metadata/controller/drain.h"
@@ -234,6 +236,208 @@ TEST_F(RecoveryWatchTest, AnUncleanElectionNeedsAReportAndNoLeader) {
   leaders_[group_].first = kNoNode;
   EXPECT_EQ(ElectUncleanly(), 1U);
   EXPECT_EQ(ElectUncleanly(), 0U) << "the report is that of the earlier member";
+}
+
+// The partition on brokers 1 to 3 loses brokers during a move.
+class InterruptedMoveTest : public RecoveryWatchTest {
+ protected:
+  void Move(const std::vector<int32_t>& nodes) {
+    Apply(PlanMove(*image_, {.topic = "t", .partition = 0, .replicas = Ids(nodes)}, live_));
+  }
+  // One letter for each broker.
+  void SetRacks(const std::string& racks) {
+    int32_t node = 0;
+    for (const char rack : racks) {
+      BrokerImage broker = NewBroker(++node);
+      broker.rack = std::string(1, rack);
+      Register(broker);
+    }
+  }
+  // Elects `node` while every other broker is down, and then starts them again.
+  void Elect(int32_t node) {
+    const std::set<NodeId> all = std::exchange(live_, {NodeId(node)});
+    Report(group_, node, 2, 10).since = partition().Find(NodeId(node), DiskOf(node).second)->since;
+    ASSERT_EQ(ElectUncleanly(), 1U);
+    live_ = all;
+  }
+  // The replicas once the controller has nothing left to do.
+  std::vector<NodeId> Settle() {
+    for (int step = 0; step < 5; ++step) {
+      RestoreReplicas();
+      Arrive();
+    }
+    EXPECT_THAT(partition().target, testing::IsEmpty());
+    EXPECT_EQ(partition().replicas_wanted, 0U);
+    return NodesOf(partition().replicas);
+  }
+};
+
+TEST_F(InterruptedMoveTest, ANewReplicaThatIsElectedLeavesOnceAllOthersHaveCaughtUp) {
+  Move({1, 4, 3});
+  Elect(4);
+  EXPECT_EQ(NodesOf(partition().target), Ids({1, 2, 3, 4}));
+  Arrive();
+  EXPECT_EQ(NodesOf(partition().replicas), Ids({1, 2, 3, 4}));
+  EXPECT_EQ(Settle(), Ids({1, 2, 3}));
+}
+
+TEST_F(InterruptedMoveTest, AnElectedReplicaOfAnAbandonedMoveLeavesAgain) {
+  Move({1, 4, 3});
+  Move({1, 5, 3});
+  Elect(4);
+  EXPECT_EQ(Settle(), Ids({1, 2, 3}));
+}
+
+TEST_F(InterruptedMoveTest, AReplicaThatHasStoppedAgainLeavesInsteadOfALiveOne) {
+  SetRacks("abccc");
+  Move({1, 4, 3});
+  Elect(4);
+  Stop({1});
+  EXPECT_EQ(Settle(), Ids({2, 3, 4}));
+}
+
+TEST_F(InterruptedMoveTest, AReplicaWhoseDiskIsFullOrHangsLeavesInsteadOfAHealthyOne) {
+  Move({1, 4, 3});
+  Elect(4);
+  Move({1, 2, 3, 5});
+  Elect(5);
+  const auto propose = [this](const std::string& command) { return Apply(command).outcome; };
+  ControllerTurn turn{image_, live_, defaults_, random_, propose, {}, {}};
+  turn.replicas.full = {NodeId(1)};
+  turn.replicas.hung = {NodeId(2)};
+  ASSERT_THAT((MembersReached{group_, partition().wish}.Plan(turn)), IsOk());
+  EXPECT_EQ(Settle(), Ids({3, 4, 5}));
+}
+
+TEST_F(InterruptedMoveTest, TheSurplusReplicaStaysIfAnotherIsFencedDuringItsRemoval) {
+  Move({1, 4, 3});
+  Elect(4);
+  Arrive();
+  leaders_[group_] = {NodeId(4), partition().recovery->term};
+  Fence({1});
+  ASSERT_EQ(RemoveFenced(), 1U);
+  EXPECT_EQ(NodesOf(partition().target), Ids({2, 3, 4}));
+}
+
+TEST_F(InterruptedMoveTest, TheRemovalOfTheSurplusKeepsEveryRack) {
+  SetRacks("aabcc");
+  Move({1, 4, 3});
+  Elect(4);
+  EXPECT_EQ(Settle(), Ids({1, 3, 4}));
+}
+
+TEST_F(InterruptedMoveTest, ASecondElectionKeepsTheSurplusReplicaAndTheFactor) {
+  Move({1, 4, 3});
+  Elect(4);
+  Elect(2);
+  Arrive();
+  Elect(4);
+  EXPECT_EQ(NodesOf(partition().target), Ids({1, 2, 3, 4}));
+  EXPECT_EQ(Settle(), Ids({1, 2, 3}));
+}
+
+TEST_F(InterruptedMoveTest, TheSurplusReplicaReplacesOneThatIsFenced) {
+  Move({1, 4, 3});
+  Elect(4);
+  leaders_[group_] = {NodeId(4), partition().recovery->term};
+  Fence({1});
+  ASSERT_EQ(RemoveFenced(), 1U);
+  EXPECT_EQ(Settle(), Ids({2, 3, 4}));
+}
+
+TEST_F(InterruptedMoveTest, TheRepeatedMoveRemovesTheSurplusEvenIfItIsCancelled) {
+  Move({1, 4, 3});
+  Elect(4);
+  Move({1, 4, 3});
+  Apply(PlanMove(*image_, {.topic = "t", .partition = 0}, live_));
+  EXPECT_EQ(Settle(), Ids({1, 2, 3}));
+}
+
+TEST_F(InterruptedMoveTest, AMoveToAnotherFactorReplacesTheRemovalOfTheSurplus) {
+  Move({1, 4, 3});
+  Elect(4);
+  Move({1, 2, 3, 4, 5});
+  EXPECT_EQ(Settle(), Ids({1, 2, 3, 4, 5}));
+}
+
+TEST_F(InterruptedMoveTest, ACancelledMoveDoesNotLowerTheFactor) {
+  Move({3});
+  Fence({1, 2});
+  Elect(3);
+  EXPECT_THAT(Settle(), testing::SizeIs(3));
+}
+
+TEST_F(InterruptedMoveTest, ACancelledMoveStillRaisesTheFactor) {
+  Move({1, 2, 3, 4, 5});
+  Elect(4);
+  EXPECT_THAT(Settle(), testing::SizeIs(5));
+}
+
+TEST_F(InterruptedMoveTest, AMoveToAFencedBrokerLeavesARecoveringPartitionItsReplicas) {
+  Elect(3);
+  Move({4});
+  leaders_[group_] = {NodeId(3), partition().recovery->term};
+  Fence({4});
+  ASSERT_EQ(RemoveFenced(), 1U);
+  EXPECT_EQ(Settle(), Ids({1, 2, 3}));
+}
+
+TEST_F(InterruptedMoveTest, OutgoingReplicasTakeThePlacesOfFencedOnes) {
+  leaders_[group_] = {NodeId(1), Term(2)};
+  Move({1, 4, 5});
+  Fence({4, 5});
+  ASSERT_EQ(RemoveFenced(), 1U);
+  EXPECT_EQ(NodesOf(partition().target), Ids({1, 2, 3}));
+}
+
+TEST_F(InterruptedMoveTest, AnOutgoingReplicaThatCannotAppendTakesNoPlace) {
+  leaders_[group_] = {NodeId(3), Term(2)};
+  Move({3, 4, 5});
+  failed_.insert(NodeId(1));
+  Stop({2});
+  Fence({5});
+  ASSERT_EQ(RemoveFenced(), 1U);
+  EXPECT_EQ(NodesOf(partition().target), Ids({3, 4}));
+  EXPECT_EQ(partition().replicas_wanted, 3U);
+}
+
+TEST_F(InterruptedMoveTest, TheOutgoingReplicaOfTheFencedOnesRackTakesItsPlace) {
+  SetRacks("abcbc");
+  leaders_[group_] = {NodeId(1), Term(2)};
+  Move({1, 4, 5});
+  Fence({5});
+  ASSERT_EQ(RemoveFenced(), 1U);
+  EXPECT_EQ(NodesOf(partition().target), Ids({1, 4, 3}));
+}
+
+TEST_F(InterruptedMoveTest, AnAbandonedMoveAppliesIfAllOtherReplicasAreFenced) {
+  Register(NewBroker(6));
+  leaders_[group_] = {NodeId(5), Term(2)};
+  Move({4, 5});
+  Move({6});
+  Fence({1, 2, 3, 6});
+  ASSERT_EQ(RemoveFenced(), 1U);
+  EXPECT_EQ(NodesOf(partition().target), Ids({4, 5}));
+}
+
+TEST_F(InterruptedMoveTest, AnOutgoingReplicaWhoseDiskWasReplacedTakesNoPlace) {
+  leaders_[group_] = {NodeId(1), Term(2)};
+  Move({4});
+  Stop({2});
+  Rejoin(2);
+  Fence({4});
+  ASSERT_EQ(RemoveFenced(), 1U);
+  EXPECT_EQ(NodesOf(partition().target), Ids({1, 3}));
+  EXPECT_THAT(Settle(), testing::SizeIs(3));
+}
+
+TEST_F(InterruptedMoveTest, AMoveToALowerFactorIsCancelledIfItNamesAFencedBroker) {
+  Elect(3);
+  Move({3, 4});
+  leaders_[group_] = {NodeId(3), partition().recovery->term};
+  Fence({4});
+  ASSERT_EQ(RemoveFenced(), 1U);
+  EXPECT_EQ(Settle(), Ids({1, 2, 3}));
 }
 
 }  // namespace
