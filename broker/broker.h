@@ -64,6 +64,8 @@ class Broker {
   // Whether this broker still serves the metadata that it had stored before its start, and expects
   // a controller to bring it up to date. Any thread.
   virtual bool is_catching_up() const { return false; }
+  // Whether this broker is in its first attempt to catch up, which takes at most 2 s. Any thread.
+  virtual bool is_starting() const { return false; }
   // Whether another broker has lost its connections so recently that its partitions are probably
   // still electing their leaders. Any thread.
   virtual bool is_failing_over() const { return false; }

@@ -124,6 +124,7 @@ class BrokerCore final : public Broker {
   std::shared_ptr<const MetadataImage> image() const override { return cluster_.image(); }
   std::set<NodeId> live_brokers() const override { return cluster_.live_brokers(); }
   bool is_catching_up() const override { return cluster_.is_catching_up(); }
+  bool is_starting() const override { return cluster_.is_starting(); }
   bool is_failing_over() const override { return cluster_.is_failing_over(); }
   void PingPeers(size_t shard, Task done) override;
   std::set<NodeId> listed_brokers() const override { return cluster_.listed_brokers(); }

@@ -128,8 +128,9 @@ class Cluster {
   // See Broker's functions with these names.
   std::set<NodeId> live_brokers() const { return WithoutControllers(nodes_.serving()); }
   std::set<NodeId> listed_brokers() const;
+  bool is_starting() const { return !caught_up_once() && !registration_.has_timed_out(); }
   bool is_catching_up() const {
-    return !caught_up_once() && (!registration_.has_timed_out() || controller() != kNoNode);
+    return is_starting() || (!caught_up_once() && controller() != kNoNode);
   }
   bool is_failing_over() const { return nodes_.IsFailingOver(); }
   void PingPeers(Task done) { nodes_.PingPeers(std::move(done)); }  // Executor 0.

@@ -85,7 +85,6 @@ def test_a_group_sees_each_record_once_across_the_cut_over(source, make_cluster,
     assert "Migrated 4 topics and the offsets of 1 group" in garam(destination, *cut_over)
     assert follower.wait(copies.SECONDS) == 0
 
-    destination.wait_whole("plain", 3)  # The restarted broker shows two partitions until it has caught up.
     for topic in "plain", "transactions", "compacted", "late":
         copies.assert_same(source, destination, topic)
     assert copies.own_configs(destination, "plain") == {"retention.ms": "99999999"}

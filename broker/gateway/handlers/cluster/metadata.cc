@@ -108,20 +108,23 @@ class MetadataOperation : public std::enable_shared_from_this<MetadataOperation>
     return specs;
   }
 
-  // A topic that a restarted broker lacks may have been created while it was down.
+  // A restarted broker lacks the topics and partitions that were created while it was down. If it
+  // is slow to catch up, it serves the topics that it has.
+  bool NeedsCatchUp() const {
+    const Broker& broker = request_->broker();
+    if (WantsAll()) return broker.is_starting();
+    if (!broker.is_catching_up()) return false;
+    return std::ranges::any_of(*message_.topics, [&broker](const auto& topic) {
+      return broker.is_starting() || FindRequested(*broker.image(), topic) == nullptr;
+    });
+  }
+
   void RespondAfterCatchUp() {
-    Broker& broker = request_->broker();
-    const auto is_missing = [&broker](const auto& topic) {
-      return FindRequested(*broker.image(), topic) == nullptr;
-    };
-    if (WantsAll() || !broker.is_catching_up() ||
-        std::ranges::none_of(*message_.topics, is_missing)) {
-      return AnswerAfterPing();
-    }
+    if (!NeedsCatchUp()) return AnswerAfterPing();
+    const auto self = shared_from_this();
     WhenHolds(
-        request_, broker.clock().Mono() + kCatchUpWait,
-        [&broker] { return !broker.is_catching_up(); },
-        [self = shared_from_this()] { self->AnswerAfterPing(); });
+        request_, request_->broker().clock().Mono() + kCatchUpWait,
+        [self] { return !self->NeedsCatchUp(); }, [self] { self->AnswerAfterPing(); });
   }
 
   // librdkafka may notice a leader's crash before this broker does. If the response still names

@@ -306,10 +306,12 @@ class FakeBroker final : public Broker {
   bool may_be_cut_off() const override { return cut_off; }
   ReplicaView replica_view() const override { return replicas; }
   bool is_catching_up() const override { return catching_up; }
+  bool is_starting() const override { return starting; }
   bool is_failing_over() const override { return failing_over; }
   const EventLog* event_log() const override { return events; }
   const EventLog* events = nullptr;
   bool catching_up = false;
+  bool starting = false;
   bool failing_over = false;
   void PingPeers(size_t /*shard*/, Task done) override {
     if (!holds_ping) return std::move(done)();

@@ -315,6 +315,22 @@ TEST_F(ClusterHandlersTest, ARestartedBrokerCatchesUpBeforeItReportsAMissingTopi
   EXPECT_EQ(Answer<kafka::MetadataResponse>(4).topics[0].error_code, ErrorCode::kNone);
 }
 
+TEST_F(ClusterHandlersTest, ARestartedBrokerTriesOnceToCatchUpBeforeItServesItsStoredTopics) {
+  broker_.catching_up = true;
+  kafka::MetadataRequest all;
+  all.topics.reset();
+  for (const kafka::MetadataRequest& message : {About({"t"}), all}) {
+    broker_.starting = true;
+    EXPECT_THAT(Metadata(About({}), 4).topics, testing::IsEmpty());
+    Send(message, 4);
+    home_.RunFor(Millis(20));
+    EXPECT_FALSE(sink_->finished);
+    broker_.starting = false;
+    home_.RunFor(Millis(5));
+    EXPECT_EQ(Answer<kafka::MetadataResponse>(4).topics.at(0).error_code, ErrorCode::kNone);
+  }
+}
+
 TEST_F(ClusterHandlersTest, LibrdkafkaIsNotSentToALeaderWhoseCrashItNoticedFirst) {
   broker_.holds_ping = true;
   EXPECT_EQ(Metadata(About({"t"}), 4).topics[0].partitions[1].leader_id, 2);
