@@ -16,7 +16,8 @@ PartitionContext::PartitionContext(Shard& home_shard, PartitionIdentity partitio
       replica(home_shard, identity.group, events) {}
 
 absl::Status PartitionContext::CheckEpoch(std::optional<Term> current_leader_epoch) const {
-  if (!open) return MakeError(Errc::kUnknownTopic, "the partition was deleted");
+  if (deleted) return MakeError(Errc::kUnknownTopic, "the partition was deleted");
+  if (!open) return NotLeader();
   if (replica.failed()) {
     return MakeError(Errc::kStorage, "the partition's log failed; see the broker's log");
   }

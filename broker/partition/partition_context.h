@@ -3,8 +3,8 @@
 // and LogCompaction.
 //
 // Threads:   the partition's shard.
-// Ownership: DataPartition owns it and the parts. Only DataPartition changes `config`, `open`
-//            and `remote`.
+// Ownership: DataPartition owns it and the parts. Only DataPartition changes `config`, `open`,
+//            `deleted` and `remote`.
 #pragma once
 
 #include <cstdint>
@@ -44,7 +44,7 @@ struct PartitionContext {
                    std::shared_ptr<const TopicConfig> settings, ReplicaEvents& events);
 
   // Checks that this replica can serve a client that sent `current_leader_epoch`. kUnknownTopic,
-  // kStorage, kFencedLeaderEpoch, kUnknownLeaderEpoch.
+  // kNotLeader if the replica has stopped, kStorage, kFencedLeaderEpoch, kUnknownLeaderEpoch.
   absl::Status CheckEpoch(std::optional<Term> current_leader_epoch) const;
   // Like CheckEpoch, but also returns kNotLeader on a follower, and kNotEnoughReplicas on a
   // read-only replica.
@@ -77,6 +77,7 @@ struct PartitionContext {
   DiskWaiters disk_waiters;
   RemoteReads* remote = nullptr;  // Null unless the partition is open, and is or was tiered.
   bool open = false;         // The replica has its log, and the partition is not being stopped.
+  bool deleted = false;      // The replica has stopped because its topic was deleted.
   std::set<NodeId> missing;  // The brokers whose absence makes this replica read-only.
 };
 

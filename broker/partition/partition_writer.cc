@@ -410,6 +410,12 @@ void PartitionWriter::Fail(const absl::Status& reason) {
   for (LeaderCheck& check : std::exchange(leader_checks_, {})) std::move(check.done)(reason);
 }
 
+void PartitionWriter::Abandon() {
+  waiters_ = ProduceWaiters();
+  queued_.clear();
+  leader_checks_.clear();
+}
+
 void PartitionWriter::ClearLeaderState() {
   joining_.Clear();
   planned_through_ = LogIndex(0);

@@ -78,8 +78,9 @@ class PartitionWriter {
   void FailQueued(const absl::Status& reason);
   // Fails all pending requests with `reason`.
   void Fail(const absl::Status& reason);
-  // Destroys the callbacks of ConfirmLeader, which may own the partition, without running them.
-  void Abandon() { leader_checks_.clear(); }
+  // Destroys the callbacks of all pending requests, which may own the partition, without running
+  // them.
+  void Abandon();
   // Discards the state that only a leader keeps. Call it when the leadership ends.
   void ClearLeaderState();
 

@@ -31,6 +31,7 @@ class ConsumerGroups {
   // See CoordinatorHost.
   void Start() { host_.Start(); }
   void Stop() { host_.Stop(); }
+  void Abandon() { host_.Abandon(); }
   void OnReplaced(Offset end) { host_.OnReplaced(end); }
   void Await(CoordinatorHost::StatusDone done) { host_.Await(std::move(done)); }
   void With(absl::FunctionRef<void(GroupCoordinator&)> work) {

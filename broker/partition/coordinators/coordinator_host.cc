@@ -90,6 +90,12 @@ void CoordinatorHost::Stop() {
   ResumeRequests(NotCoordinatorHere());
 }
 
+void CoordinatorHost::Abandon() {
+  requests_.clear();
+  waiting_.clear();
+  drains_.clear();
+}
+
 void CoordinatorHost::OnReplaced(Offset end) { outdated_ = outdated_ || applied_ < end; }
 
 void CoordinatorHost::Run(absl::FunctionRef<void()> work) {

@@ -51,6 +51,8 @@ class CoordinatorHost {
   void Start();
   // Makes the coordinator resign and fails all waiters. Call it when the partition closes.
   void Stop();
+  // Destroys the waiters, which may own the partition, without running them.
+  void Abandon();
 
   // A segment copy or compaction has replaced the log below `end`. If the host has not applied
   // everything below `end`, it may have missed tombstones and markers that are gone. It then clears

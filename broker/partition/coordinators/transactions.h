@@ -43,6 +43,7 @@ class Transactions {
   // See CoordinatorHost.
   void Start() { host_.Start(); }
   void Stop() { host_.Stop(); }
+  void Abandon() { host_.Abandon(); }
   void OnReplaced(Offset end) { host_.OnReplaced(end); }
   void Await(CoordinatorHost::StatusDone done) { host_.Await(std::move(done)); }
   void With(absl::FunctionRef<void(TransactionCoordinator&)> work) {

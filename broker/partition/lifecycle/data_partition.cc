@@ -76,6 +76,7 @@ void DataPartition::Attach(std::unique_ptr<raft::Core> core, std::unique_ptr<sto
 
 void DataPartition::Stop(const absl::Status& reason, Task closed) {
   const bool was_open = std::exchange(context_.open, false);
+  context_.deleted = ErrcOf(reason) == Errc::kUnknownTopic;
   leadership_.Close();
   UpdateLeaderless();
   if (groups_ != nullptr) groups_->Stop();
@@ -94,6 +95,8 @@ void DataPartition::Stop(const absl::Status& reason, Task closed) {
 void DataPartition::Abandon() {
   context_.remote = nullptr;
   tiering_.reset();
+  if (groups_ != nullptr) groups_->Abandon();
+  if (transactions_ != nullptr) transactions_->Abandon();
   writer_.Abandon();
   closing_.reset();
 }

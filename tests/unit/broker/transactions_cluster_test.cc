@@ -65,6 +65,13 @@ class TransactionsTest : public ::testing::Test {
   absl::Status Commit(int64_t producer) { return End(producer, TransactionResult::kCommit); }
   absl::Status Abort(int64_t producer) { return End(producer, TransactionResult::kAbort); }
 
+  Errc ErrorOfRead(Partition& partition) {
+    std::optional<absl::Status> result;
+    partition.Read({}, [&](const absl::StatusOr<ReadResult>& read) { result = read.status(); });
+    EXPECT_TRUE(cluster_.RunUntil([&] { return result.has_value(); }));
+    return ErrcOf(result.value_or(absl::UnknownError("no response")));
+  }
+
   ReadResult Read(int64_t from) {
     ReadSpec spec;
     spec.from = Offset(from);
@@ -185,11 +192,13 @@ TEST_F(TransactionsTest, ALeaderWithoutAQuorumCannotConfirmItsLeadership) {
   EXPECT_FALSE(confirm(*alone).ok());
 }
 
-// A share fetch owns its partitions while it waits for the confirmation.
-TEST_F(TransactionsTest, APendingConfirmationDoesNotKeepThePartitionOfAKilledBroker) {
+// A share fetch and a restore own their partitions while they wait.
+TEST_F(TransactionsTest, PendingRequestsDoNotKeepThePartitionOfAKilledBroker) {
   const std::weak_ptr<Partition> partition = Leader();
-  Leader()->ConfirmLeader(cluster_.clock().Mono() + Millis(500),
-                          [owner = Leader()](const absl::Status&) { ADD_FAILURE(); });
+  const MonoTime deadline = cluster_.clock().Mono() + Millis(500);
+  Leader()->ConfirmLeader(deadline, [owner = Leader()](const auto&) { ADD_FAILURE(); });
+  Leader()->Produce(BatchBuilder().Build(), Acks::kAll, deadline,
+                    [owner = Leader()](const auto&) { ADD_FAILURE(); });
   cluster_.Kill(cluster_.LeaderOf("t"));
   EXPECT_TRUE(partition.expired());
 }
@@ -209,6 +218,16 @@ TEST_F(TransactionsTest, AStoppedLeaderRefusesAConfirmationAtOnce) {
   partition->ConfirmLeader(deadline,
                            [result](absl::Status status) { *result = std::move(status); });
   EXPECT_EQ(ErrcOf(*result), Errc::kNotLeader);
+  EXPECT_EQ(ErrorOfRead(*partition), Errc::kUnknownTopic);
+}
+
+TEST_F(TransactionsTest, AMovedReplicaDoesNotReportItsTopicAsDeleted) {
+  const std::shared_ptr<Partition> partition = Leader();
+  const NodeId node = cluster_.LeaderOf("t");
+  ASSERT_EQ(Write(5, 0), 0);
+  ASSERT_TRUE(cluster_.Move("t", {NodeId(node.value() % 3 + 1)}));
+  ASSERT_TRUE(cluster_.RunUntil([&] { return cluster_.SegmentsOf(node, "t").empty(); }));
+  EXPECT_EQ(ErrorOfRead(*partition), Errc::kNotLeader);
 }
 
 TEST_F(TransactionsTest, TransactionsSurviveALeaderChange) {

@@ -119,6 +119,8 @@ TEST_F(ShareBackendClusterTest, ACallThatAwaitsATakeoverDoesNotKeepThePartitionO
     return elected != kNoNode;
   }));
   const std::weak_ptr<Partition> partition = cluster_.PartitionOn(elected, topic);
+  // An OffsetFetch request owns the partition while it waits.
+  partition.lock()->AwaitCoordinator([owner = partition.lock()](const auto&) { ADD_FAILURE(); });
   cluster_.Kill(elected);
   EXPECT_TRUE(partition.expired());
 }
