@@ -39,7 +39,7 @@ absl::Status CheckRestorationKeepsGoal(const ClusterView& view, const Placement&
   };
   if (found->second < placement.replicas.size()) {
     if (goal.replicas != placement.replicas.size()) return absl::OkStatus();
-    return client::WithHint(conflict("it loses one when every replica has caught up"),
+    return client::WithHint(conflict("it loses one when every replica has rejoined"),
                             "Start its brokers and try again, or name only other topics.");
   }
   if (goal.replicas == placement.replicas.size()) {

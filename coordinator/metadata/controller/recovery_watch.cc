@@ -56,14 +56,12 @@ void KeepOutgoing(const MetadataImage& image, const PartitionImage& partition,
 }
 
 // The command that moves the partition to `target`, the rest of its destination. It cancels the
-// move if nothing is left of that, or if the move lowers the replication factor.
+// move if nothing is left of that.
 std::optional<std::string> MoveToRemaining(const MetadataImage& image,
                                            const PartitionImage& partition, const ReplicaView& view,
                                            std::vector<ReplicaImage> target) {
   const size_t factor = FactorToRestore(partition);
-  const size_t planned =
-      std::max<size_t>(partition.replicas_wanted, partition.destination().size());
-  if (target.empty() || planned < partition.replicas.size()) {
+  if (target.empty()) {
     target = Existing(image, partition.replicas);
   } else {
     KeepOutgoing(image, partition, view, target);

@@ -431,13 +431,24 @@ TEST_F(InterruptedMoveTest, AnOutgoingReplicaWhoseDiskWasReplacedTakesNoPlace) {
   EXPECT_THAT(Settle(), testing::SizeIs(3));
 }
 
-TEST_F(InterruptedMoveTest, AMoveToALowerFactorIsCancelledIfItNamesAFencedBroker) {
+TEST_F(InterruptedMoveTest, AMoveThatNamesAFencedBrokerDoesNotLowerTheFactor) {
   Elect(3);
   Move({3, 4});
   leaders_[group_] = {NodeId(3), partition().recovery->term};
   Fence({4});
   ASSERT_EQ(RemoveFenced(), 1U);
-  EXPECT_EQ(Settle(), Ids({1, 2, 3}));
+  EXPECT_EQ(Settle(), Ids({3, 1, 2}));
+}
+
+TEST_F(InterruptedMoveTest, AMoveAwayFromAFailedReplicaContinuesDespiteTheSurplus) {
+  Move({1, 4, 3});
+  Elect(4);
+  failed_.insert(NodeId(1));
+  Move({4, 5, 3});
+  leaders_[group_] = {NodeId(4), partition().recovery->term};
+  Fence({3});
+  ASSERT_EQ(RemoveFenced(), 1U);
+  EXPECT_EQ(Settle(), Ids({4, 5, 2}));
 }
 
 }  // namespace
