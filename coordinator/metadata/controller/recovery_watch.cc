@@ -45,11 +45,14 @@ void KeepOutgoing(const MetadataImage& image, const PartitionImage& partition,
     return std::ranges::count(target, node, &ReplicaImage::node) > 0 ||
            !view.available.contains(node) || !CanAppend(view, node, partition.group);
   });
-  const auto in_same_rack = [&](const ReplicaImage& replica) {
-    return CountInRackOf(image, replica, target);
+  const size_t factor = FactorToRestore(partition);
+  const NodeId leader = view.leader(partition.group).first;
+  // With two replicas, commits could wait for a follower that lags.
+  const auto rank = [&](const ReplicaImage& replica) {
+    return std::pair(factor == 2 && replica.node != leader, CountInRackOf(image, replica, target));
   };
-  while (target.size() < FactorToRestore(partition) && !outgoing.empty()) {
-    const auto best = std::ranges::min_element(outgoing, {}, in_same_rack);
+  while (target.size() < factor && !outgoing.empty()) {
+    const auto best = std::ranges::min_element(outgoing, {}, rank);
     target.push_back(*best);
     outgoing.erase(best);
   }

@@ -410,6 +410,16 @@ TEST_F(InterruptedMoveTest, TheOutgoingReplicaOfTheFencedOnesRackTakesItsPlace) 
   EXPECT_EQ(NodesOf(partition().target), Ids({1, 4, 3}));
 }
 
+TEST_F(InterruptedMoveTest, OfTwoOutgoingReplicasTheLeaderStays) {
+  Move({1, 2});
+  Arrive();
+  leaders_[group_] = {NodeId(2), Term(2)};
+  Move({3, 4});
+  Fence({4});
+  ASSERT_EQ(RemoveFenced(), 1U);
+  EXPECT_EQ(NodesOf(partition().target), Ids({3, 2}));
+}
+
 TEST_F(InterruptedMoveTest, AnAbandonedMoveAppliesIfAllOtherReplicasAreFenced) {
   Register(NewBroker(6));
   leaders_[group_] = {NodeId(5), Term(2)};
