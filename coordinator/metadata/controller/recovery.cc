@@ -148,8 +148,7 @@ Survivors FindSurvivors(const MetadataImage& image, const PartitionImage& partit
   const LeaderlessReports reports = view.reports(partition.group);
   for (const auto* list : {&partition.replicas, &partition.target, &partition.leaving}) {
     for (const ReplicaImage& replica : *list) {
-      const BrokerImage* const broker = image.FindBroker(replica.node);
-      if (broker == nullptr || broker->incarnation != replica.incarnation) continue;
+      if (!image.HasDirectoryOf(replica)) continue;
       const auto report = reports.find(replica.node);
       if (!view.available.contains(replica.node)) {
         survivors.some_down = true;

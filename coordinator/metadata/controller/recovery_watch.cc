@@ -28,10 +28,7 @@ bool HasFenced(const MetadataImage& image, const PartitionImage& partition) {
 
 // Those of `replicas` whose brokers still have the same data directories.
 std::vector<ReplicaImage> Existing(const MetadataImage& image, std::vector<ReplicaImage> replicas) {
-  std::erase_if(replicas, [&image](const ReplicaImage& replica) {
-    const BrokerImage* const broker = image.FindBroker(replica.node);
-    return broker == nullptr || broker->incarnation != replica.incarnation;
-  });
+  std::erase_if(replicas, [&image](const auto& replica) { return !image.HasDirectoryOf(replica); });
   return replicas;
 }
 

@@ -311,8 +311,7 @@ absl::Status MetadataImage::CheckNew(const std::vector<PartitionImage>& partitio
   RETURN_IF_ERROR(CheckPartitions(partitions, next_group()));
   for (const PartitionImage& partition : partitions) {
     for (const ReplicaImage& replica : partition.replicas) {
-      const BrokerImage* broker = FindBroker(replica.node);
-      if (broker != nullptr && broker->incarnation == replica.incarnation) continue;
+      if (HasDirectoryOf(replica)) continue;
       return MakeError(Errc::kBrokerIdNotRegistered,
                        absl::StrCat("broker ", replica.node.value(), " is not registered"));
     }
@@ -473,6 +472,11 @@ int32_t MetadataImage::DefaultReplicationFactor() const {
 const BrokerImage* MetadataImage::FindBroker(NodeId node) const {
   const auto found = brokers_.find(node);
   return found == brokers_.end() ? nullptr : found->second.get();
+}
+
+bool MetadataImage::HasDirectoryOf(const ReplicaImage& replica) const {
+  const BrokerImage* const broker = FindBroker(replica.node);
+  return broker != nullptr && broker->incarnation == replica.incarnation;
 }
 
 const std::map<std::string, std::string>& MetadataImage::BrokerConfigs(NodeId node) const {

@@ -155,6 +155,8 @@ class MetadataImage {
   // Null when there is none.
   const BrokerImage* FindNode(NodeId node) const;
   const BrokerImage* FindBroker(NodeId node) const;
+  // Whether the replica's broker is registered with the data directory that has the replica.
+  bool HasDirectoryOf(const ReplicaImage& replica) const;
   // The data directories that an operator has declared lost. They may never join again.
   const std::set<NodeIncarnation>& fenced() const { return fenced_; }
   // The brokers, with the founders that have yet to register.

@@ -53,9 +53,7 @@ void Refuse(Wanted& wanted, ErrorCode error, std::string message) {
 void JudgeUnclean(const Broker& broker, const MetadataImage& image, const PartitionImage& partition,
                   Wanted& wanted) {
   const auto is_live = [&image, live = broker.live_brokers()](const ReplicaImage& replica) {
-    const BrokerImage* const registered = image.FindBroker(replica.node);
-    return live.contains(replica.node) && registered != nullptr &&
-           registered->incarnation == replica.incarnation;
+    return live.contains(replica.node) && image.HasDirectoryOf(replica);
   };
   const auto replicas = static_cast<size_t>(std::ranges::count_if(partition.replicas, is_live));
   if (replicas == 0) {
