@@ -110,21 +110,20 @@ class MetadataOperation : public std::enable_shared_from_this<MetadataOperation>
 
   // A restarted broker lacks the topics and partitions that were created while it was down. If it
   // is slow to catch up, it serves the topics that it has.
-  bool NeedsCatchUp() const {
-    const Broker& broker = request_->broker();
-    if (WantsAll()) return broker.is_starting();
-    if (!broker.is_catching_up()) return false;
-    return std::ranges::any_of(*message_.topics, [&broker](const auto& topic) {
-      return broker.is_starting() || FindRequested(*broker.image(), topic) == nullptr;
-    });
-  }
-
   void RespondAfterCatchUp() {
-    if (!NeedsCatchUp()) return AnswerAfterPing();
-    const auto self = shared_from_this();
-    WhenHolds(
-        request_, request_->broker().clock().Mono() + kCatchUpWait,
-        [self] { return !self->NeedsCatchUp(); }, [self] { self->AnswerAfterPing(); });
+    Broker& broker = request_->broker();
+    if (!broker.is_catching_up() || (!WantsAll() && message_.topics->empty())) {
+      return AnswerAfterPing();
+    }
+    const auto is_missing = [image = broker.image()](const auto& topic) {
+      return FindRequested(*image, topic) == nullptr;
+    };
+    const bool lacks_topic = !WantsAll() && std::ranges::any_of(*message_.topics, is_missing);
+    const auto is_ready = [&broker, lacks_topic] {
+      return lacks_topic ? !broker.is_catching_up() : !broker.is_starting();
+    };
+    WhenHolds(request_, broker.clock().Mono() + kCatchUpWait, is_ready,
+              [self = shared_from_this()] { self->AnswerAfterPing(); });
   }
 
   // librdkafka may notice a leader's crash before this broker does. If the response still names
