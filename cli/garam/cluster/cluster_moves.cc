@@ -81,11 +81,15 @@ struct MoveResult {
   std::map<Partition, std::set<int32_t>> replicas{};
   std::set<int32_t> drained{};
   bool keeps_factors = true;
+  std::set<Partition> lowered{};  // An earlier move lowers their replication factors.
 };
 
-MoveResult ResultOfSpread(const admin::ReassignmentPlan& plan,
+MoveResult ResultOfSpread(const admin::ClusterView& view, const admin::ReassignmentPlan& plan,
                           const admin::SpreadOptions& options) {
   MoveResult result{.keeps_factors = options.replicas == 0};
+  for (const auto& [partition, move] : view.moving) {
+    if (move.removing.size() > move.adding.size()) result.lowered.insert(partition);
+  }
   const auto expect = [&result](const admin::Placement& each) {
     result.replicas[{each.topic, each.partition}] = {each.replicas.begin(), each.replicas.end()};
   };
@@ -107,9 +111,10 @@ std::vector<Partition> UnmovedPartitions(const std::vector<admin::Topic>& topics
       if (const auto wanted = expected.replicas.find(partition);
           wanted != expected.replicas.end()) {
         // The controller adds replicas by itself: to internal topics, and after a recovery.
-        is_met = topic.is_internal || expected.keeps_factors
-                     ? std::ranges::includes(replicas, wanted->second)
-                     : replicas == wanted->second;
+        const bool may_grow =
+            topic.is_internal || (expected.keeps_factors && !expected.lowered.contains(partition));
+        is_met =
+            may_grow ? std::ranges::includes(replicas, wanted->second) : replicas == wanted->second;
       }
       if (!is_met) found.push_back(partition);
     }
@@ -275,7 +280,7 @@ absl::StatusOr<int> ReassignOnce(Session& session) {
     session.PrintNote(fmt::format("Broker {} is down, so no replicas move to it.", broker));
   }
   if (!options.Has("dry-run")) {
-    return ExecuteMoves(session, plan.moves, plan.in_progress, ResultOfSpread(plan, spread),
+    return ExecuteMoves(session, plan.moves, plan.in_progress, ResultOfSpread(view, plan, spread),
                         "The topics are spread evenly.");
   }
   session.Print(TableOf(view, plan.moves, spread.by_size), kNoMovesText);

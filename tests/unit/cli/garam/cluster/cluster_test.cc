@@ -73,9 +73,10 @@ class GaramClusterTest : public GaramTest {
       if (!moved_.empty() && polls_ > 0) {
         --polls_;
         response.topics.emplace_back().name = moving_topic_;
-        response.topics.back().partitions.emplace_back().adding_replicas = {4};
-        response.topics.back().partitions.back().replicas =
-            network_.topics[0].partitions[0].replica_nodes;
+        auto& move = response.topics.back().partitions.emplace_back();
+        move.adding_replicas = adding_;
+        move.removing_replicas = removing_;
+        move.replicas = network_.topics[0].partitions[0].replica_nodes;
       }
       return FakeNetwork::Reply(request, response);
     }
@@ -120,6 +121,8 @@ class GaramClusterTest : public GaramTest {
   bool moves_are_cancelled_ = false;
   int32_t operations_ = 0;
   std::string moving_topic_ = "orders";
+  std::vector<int32_t> adding_{4};
+  std::vector<int32_t> removing_;
   int polls_ = 3;  // The number of polls that still report a reassignment.
   kafka::ErrorCode election_error_ = kafka::ErrorCode::kNone;
   std::vector<std::vector<int32_t>> moved_;
@@ -233,6 +236,19 @@ TEST_F(GaramClusterTest, ACancelledMoveIsAFailure) {
     EXPECT_EQ(Run(command), 1) << command;
     EXPECT_THAT(err_.str(), HasSubstr("1 partition did not move, such as orders-0"));
   }
+}
+
+TEST_F(GaramClusterTest, ACancelledEarlierMoveToFewerReplicasIsAFailure) {
+  AddTopic("orders", {1});
+  moves_are_cancelled_ = true;
+  ASSERT_EQ(Run("cluster reassign --by-count --replicas 2 --to 1,2 --no-wait"), 0);
+  adding_ = {};
+  removing_ = {3};
+  EXPECT_EQ(Run("cluster reassign --by-count --to 1,2"), 1);
+  EXPECT_THAT(err_.str(), HasSubstr("1 partition did not move, such as orders-0"));
+  polls_ = 3;
+  moves_are_cancelled_ = false;
+  EXPECT_EQ(Run("cluster reassign --by-count --to 1,3"), 0) << err_.str();
 }
 
 TEST_F(GaramClusterTest, ARepeatedReassignmentWaitsForTheMovesInProgress) {
