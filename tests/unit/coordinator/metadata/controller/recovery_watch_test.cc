@@ -410,7 +410,8 @@ TEST_F(InterruptedMoveTest, TheOutgoingReplicaOfTheFencedOnesRackTakesItsPlace) 
   EXPECT_EQ(NodesOf(partition().target), Ids({1, 4, 3}));
 }
 
-TEST_F(InterruptedMoveTest, OfTwoOutgoingReplicasTheLeaderStays) {
+TEST_F(InterruptedMoveTest, OfTwoOutgoingReplicasTheLeaderStaysWhateverItsRack) {
+  SetRacks("abbac");
   Move({1, 2});
   Arrive();
   leaders_[group_] = {NodeId(2), Term(2)};
