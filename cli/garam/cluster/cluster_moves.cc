@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <boost/json/array.hpp>
+#include <cstdint>
 #include <map>
 #include <ostream>
 #include <set>
@@ -100,26 +101,45 @@ MoveResult ResultOfSpread(const admin::ClusterView& view, const admin::Reassignm
   return result;
 }
 
-std::vector<Partition> UnmovedPartitions(const std::vector<admin::Topic>& topics,
-                                         const MoveResult& expected) {
-  std::vector<Partition> found;
+enum class MoveOutcome : uint8_t { kMoved, kUnmoved, kRaisedOrCancelled };
+
+MoveOutcome OutcomeOf(const Partition& partition, const std::set<int32_t>& replicas,
+                      bool is_internal, const MoveResult& expected) {
+  using enum MoveOutcome;
+  const auto found = expected.replicas.find(partition);
+  if (found == expected.replicas.end()) {
+    const bool has_left = std::ranges::find_first_of(replicas, expected.drained) == replicas.end();
+    return has_left ? kMoved : kUnmoved;
+  }
+  const std::set<int32_t>& wanted = found->second;
+  if (replicas == wanted) return kMoved;
+  if (!std::ranges::includes(replicas, wanted)) return kUnmoved;
+  // The controller adds replicas after a recovery. It also adds some to an internal topic if that
+  // tolerates more failed brokers, up to a factor that clients cannot read.
+  if (expected.keeps_factors && !expected.lowered.contains(partition)) return kMoved;
+  const bool tolerates_more = (replicas.size() + 1) / 2 > (wanted.size() + 1) / 2;
+  return is_internal && tolerates_more ? kRaisedOrCancelled : kUnmoved;
+}
+
+std::map<MoveOutcome, std::vector<Partition>> ByOutcome(const std::vector<admin::Topic>& topics,
+                                                        const MoveResult& expected) {
+  std::map<MoveOutcome, std::vector<Partition>> found;
   for (const admin::Topic& topic : topics) {
     for (const auto& each : topic.partitions) {
       const Partition partition{*topic.name, each.partition_index};
       const std::set<int32_t> replicas(each.replica_nodes.begin(), each.replica_nodes.end());
-      bool is_met = std::ranges::find_first_of(replicas, expected.drained) == replicas.end();
-      if (const auto wanted = expected.replicas.find(partition);
-          wanted != expected.replicas.end()) {
-        // The controller adds replicas by itself: to internal topics, and after a recovery.
-        const bool may_grow =
-            topic.is_internal || (expected.keeps_factors && !expected.lowered.contains(partition));
-        is_met =
-            may_grow ? std::ranges::includes(replicas, wanted->second) : replicas == wanted->second;
-      }
-      if (!is_met) found.push_back(partition);
+      found[OutcomeOf(partition, replicas, topic.is_internal, expected)].push_back(partition);
     }
   }
   return found;
+}
+
+void NoteRaised(Session& session, const std::vector<Partition>& raised) {
+  if (raised.empty()) return;
+  session.PrintNote(fmt::format(
+      "There are more replicas than planned in {} of internal topics, such as {}. The controller "
+      "has added them, or the moves were cancelled.",
+      Counted(raised.size(), "partition"), raised.front().ToString()));
 }
 
 // A move also ends when it is cancelled, or when its partition is recovered.
@@ -129,8 +149,12 @@ absl::Status CheckMoved(Session& session, client::Client& client, const MoveResu
     RETURN_IF_ERROR(client::AwaitCurrentMetadata(client));
     ASSIGN_OR_RETURN(const std::vector<admin::Topic> topics,
                      admin::ReadTopics(client, client::Target::Controller()));
-    const std::vector<Partition> left = UnmovedPartitions(topics, expected);
-    if (left.empty()) return absl::OkStatus();
+    auto partitions = ByOutcome(topics, expected);
+    const std::vector<Partition>& left = partitions[MoveOutcome::kUnmoved];
+    if (left.empty()) {
+      NoteRaised(session, partitions[MoveOutcome::kRaisedOrCancelled]);
+      return absl::OkStatus();
+    }
     if (attempt == kChecksMax) {
       return ErrorWithHint(fmt::format("{} did not move, such as {}",
                                        Counted(left.size(), "partition"), left.front().ToString()),

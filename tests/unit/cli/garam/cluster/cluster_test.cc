@@ -251,6 +251,21 @@ TEST_F(GaramClusterTest, ACancelledEarlierMoveToFewerReplicasIsAFailure) {
   EXPECT_EQ(Run("cluster reassign --by-count --to 1,3"), 0) << err_.str();
 }
 
+TEST_F(GaramClusterTest, AnInternalTopicMayKeepOnlyReplicasThatAControllerCouldHaveAdded) {
+  AddTopic("__consumer_offsets", {1});
+  moves_are_cancelled_ = true;
+  EXPECT_EQ(Run("cluster reassign --by-count --replicas 1"), 0) << err_.str();
+  EXPECT_THAT(err_.str(),
+              HasSubstr("more replicas than planned in 1 partition of internal topics"));
+  // A controller adds no second replica.
+  network_.topics[0].partitions[0].replica_nodes = {1, 2};
+  EXPECT_EQ(Run("cluster reassign --by-count --replicas 1"), 1);
+  EXPECT_THAT(err_.str(), HasSubstr("1 partition did not move, such as __consumer_offsets-0"));
+  moves_are_cancelled_ = false;
+  EXPECT_EQ(Run("cluster reassign --by-count --replicas 1"), 0);
+  EXPECT_THAT(err_.str(), testing::Not(HasSubstr("than planned")));
+}
+
 TEST_F(GaramClusterTest, ARepeatedReassignmentWaitsForTheMovesInProgress) {
   brokers_ = 4;
   AddTopic("orders", {1});
