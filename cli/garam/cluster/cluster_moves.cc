@@ -89,6 +89,7 @@ MoveResult ResultOfSpread(const admin::ClusterView& view, const admin::Reassignm
                           const admin::SpreadOptions& options) {
   MoveResult result{.keeps_factors = options.replicas == 0};
   for (const auto& [partition, move] : view.moving) {
+    if (view.restorations.contains(partition)) continue;  // It gets its factor back.
     if (move.removing.size() > move.adding.size()) result.lowered.insert(partition);
   }
   const auto expect = [&result](const admin::Placement& each) {
@@ -115,7 +116,7 @@ MoveOutcome OutcomeOf(const Partition& partition, const std::set<int32_t>& repli
   if (replicas == wanted) return kMoved;
   if (!std::ranges::includes(replicas, wanted)) return kUnmoved;
   // The controller adds replicas after a recovery. It also adds some to an internal topic if that
-  // tolerates more failed brokers, up to a factor that clients cannot read.
+  // tolerates more failed brokers, up to a factor that clients cannot always read.
   if (expected.keeps_factors && !expected.lowered.contains(partition)) return kMoved;
   const bool tolerates_more = (replicas.size() + 1) / 2 > (wanted.size() + 1) / 2;
   return is_internal && tolerates_more ? kRaisedOrCancelled : kUnmoved;
