@@ -17,7 +17,7 @@ import time
 import confluent_kafka
 import kafka
 
-from support.cluster import eventually
+from support.cluster import PATIENCE, eventually
 from support.paths import python_environment
 
 OUTSTANDING_MAX = 50  # Per partition: while one has no leader the others go on.
@@ -77,14 +77,15 @@ class KafkaPythonClient:
 
     It asks for metadata only over a connection with nothing in flight. When every one is busy it waits,
     twice as long each time, up to reconnect.backoff.max.ms: under load half a minute (by default)
-    without learning who leads what a dead broker led.
+    without learning who leads what a dead broker led. It also prefers a dead broker to a busy connection, so
+    `linger_ms` leaves the connections to slow brokers idle between requests.
     """
 
     def __init__(self, bootstrap, topic, done):
         self.producer = kafka.KafkaProducer(
             bootstrap_servers=bootstrap, acks="all", enable_idempotence=False,
             max_in_flight_requests_per_connection=1, reconnect_backoff_max_ms=100,
-            retries=2**31 - 1,
+            linger_ms=round(20 * PATIENCE), retries=2**31 - 1,
             delivery_timeout_ms=GIVE_UP_MS)
         self.topic = topic
         self.done = done
