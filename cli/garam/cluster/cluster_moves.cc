@@ -12,10 +12,10 @@
 
 #include "absl/strings/str_split.h"
 #include "cli/garam/cluster/controller.h"
+#include "cli/garam/cluster/move_result.h"
 #include "cli/garam/hints.h"
 #include "client/admin/cluster_view.h"
 #include "client/admin/reassignment.h"
-#include "client/core/current_reads.h"
 #include "common/escape.h"
 #include "common/status.h"
 #include "common/text/numbers.h"
@@ -23,10 +23,8 @@
 namespace garam::cli {
 namespace {
 
-using client::milliseconds;
 using Partition = client::TopicPartition;
 
-constexpr milliseconds kMovesPollInterval{500};
 constexpr int kPollsPerObstacleCheck = 10;
 constexpr std::string_view kNoMovesText = "No partitions need to move.";
 
@@ -77,95 +75,6 @@ absl::Status AwaitMoves(Session& session, client::Client& client,
   }
 }
 
-// The replicas that a partition has after its move, or the brokers that it must have left.
-struct MoveResult {
-  std::map<Partition, std::set<int32_t>> replicas{};
-  std::set<int32_t> drained{};
-  bool keeps_factors = true;
-  std::set<Partition> lowered{};  // An earlier move lowers their replication factors.
-};
-
-MoveResult ResultOfSpread(const admin::ClusterView& view, const admin::ReassignmentPlan& plan,
-                          const admin::SpreadOptions& options) {
-  MoveResult result{.keeps_factors = options.replicas == 0};
-  for (const auto& [partition, move] : view.moving) {
-    if (view.restorations.contains(partition)) continue;  // It gets its factor back.
-    if (move.removing.size() > move.adding.size()) result.lowered.insert(partition);
-  }
-  const auto expect = [&result](const admin::Placement& each) {
-    result.replicas[{each.topic, each.partition}] = {each.replicas.begin(), each.replicas.end()};
-  };
-  for (const admin::Placement& placement : plan.placements) {
-    if (plan.in_progress.contains({placement.topic, placement.partition})) expect(placement);
-  }
-  for (const admin::Placement& move : plan.moves) expect(move);
-  return result;
-}
-
-enum class MoveOutcome : uint8_t { kMoved, kUnmoved, kRaisedOrCancelled };
-
-MoveOutcome OutcomeOf(const Partition& partition, const std::set<int32_t>& replicas,
-                      bool is_internal, const MoveResult& expected) {
-  using enum MoveOutcome;
-  const auto found = expected.replicas.find(partition);
-  if (found == expected.replicas.end()) {
-    const bool has_left = std::ranges::find_first_of(replicas, expected.drained) == replicas.end();
-    return has_left ? kMoved : kUnmoved;
-  }
-  const std::set<int32_t>& wanted = found->second;
-  if (replicas == wanted) return kMoved;
-  if (!std::ranges::includes(replicas, wanted)) return kUnmoved;
-  // The controller adds replicas after a recovery. It also adds some to an internal topic if that
-  // tolerates more failed brokers, up to a factor that clients cannot always read.
-  if (expected.keeps_factors && !expected.lowered.contains(partition)) return kMoved;
-  const bool tolerates_more = (replicas.size() + 1) / 2 > (wanted.size() + 1) / 2;
-  return is_internal && tolerates_more ? kRaisedOrCancelled : kUnmoved;
-}
-
-std::map<MoveOutcome, std::vector<Partition>> ByOutcome(const std::vector<admin::Topic>& topics,
-                                                        const MoveResult& expected) {
-  std::map<MoveOutcome, std::vector<Partition>> found;
-  for (const admin::Topic& topic : topics) {
-    for (const auto& each : topic.partitions) {
-      const Partition partition{*topic.name, each.partition_index};
-      const std::set<int32_t> replicas(each.replica_nodes.begin(), each.replica_nodes.end());
-      found[OutcomeOf(partition, replicas, topic.is_internal, expected)].push_back(partition);
-    }
-  }
-  return found;
-}
-
-void NoteRaised(Session& session, const std::vector<Partition>& raised) {
-  if (raised.empty()) return;
-  session.PrintNote(fmt::format(
-      "There are more replicas than planned in {} of internal topics, such as {}. The controller "
-      "has added them, or the moves were cancelled.",
-      Counted(raised.size(), "partition"), raised.front().ToString()));
-}
-
-// A move also ends when it is cancelled, or when its partition is recovered.
-absl::Status CheckMoved(Session& session, client::Client& client, const MoveResult& expected) {
-  constexpr int kChecksMax = 10;  // A broker's metadata may be behind the controller's.
-  for (int attempt = 1;; ++attempt) {
-    RETURN_IF_ERROR(client::AwaitCurrentMetadata(client));
-    ASSIGN_OR_RETURN(const std::vector<admin::Topic> topics,
-                     admin::ReadTopics(client, client::Target::Controller()));
-    auto partitions = ByOutcome(topics, expected);
-    const std::vector<Partition>& left = partitions[MoveOutcome::kUnmoved];
-    if (left.empty()) {
-      NoteRaised(session, partitions[MoveOutcome::kRaisedOrCancelled]);
-      return absl::OkStatus();
-    }
-    if (attempt == kChecksMax) {
-      return ErrorWithHint(fmt::format("{} did not move, such as {}",
-                                       Counted(left.size(), "partition"), left.front().ToString()),
-                           "A cancellation, a recovery or a new topic has changed the replicas. "
-                           "Run the command again.");
-    }
-    session.invocation().network.Pause(kMovesPollInterval);
-  }
-}
-
 // With `has_sizes`, the JSON has the size of each partition too.
 Table TableOf(const admin::ClusterView& view, const std::vector<admin::Placement>& moves,
               bool has_sizes) {
@@ -212,15 +121,16 @@ std::string LoadsText(const admin::ClusterView& view, const admin::ReassignmentP
                      Counted(copied.replicas, "replica"));
 }
 
-// Starts the moves and waits for them, subject to --no-wait. Also waits for `partitions`, which are
-// already moving. `done` is printed at the end.
-absl::StatusOr<int> ExecuteMoves(Session& session, const std::vector<admin::Placement>& moves,
-                                 std::set<Partition> partitions, const MoveResult& expected,
+// Starts the moves and waits for them, subject to --no-wait. Also waits for the plan's moves that
+// are already in progress. `done` is printed at the end.
+absl::StatusOr<int> ExecuteMoves(Session& session, const admin::ReassignmentPlan& plan,
+                                 bool keeps_factors, const MoveResult& expected,
                                  std::string_view done) {
   ASSIGN_OR_RETURN(client::Client* const client, session.Connect());
-  for (const admin::Placement& move : moves) partitions.insert({move.topic, move.partition});
+  std::set<Partition> partitions = plan.in_progress;
+  for (const admin::Placement& move : plan.moves) partitions.insert({move.topic, move.partition});
   const std::string count = Counted(partitions.size(), "partition");
-  if (!moves.empty()) RETURN_IF_ERROR(admin::StartMoves(*client, moves, expected.keeps_factors));
+  if (!plan.moves.empty()) RETURN_IF_ERROR(admin::StartMoves(*client, plan.moves, keeps_factors));
   if (session.options().Has("no-wait")) {
     session.Print(fmt::format("{} to move; `garam cluster status` shows the progress.", count),
                   {{"moving", partitions.size()}});
@@ -277,7 +187,7 @@ absl::StatusOr<int> DrainOnce(Session& session) {
     return 0;
   }
   ASSIGN_OR_RETURN(const int code,
-                   ExecuteMoves(session, plan.moves, plan.in_progress, {.drained = drained},
+                   ExecuteMoves(session, plan, /*keeps_factors=*/true, {.drained = drained},
                                 fmt::format("Broker {} has no replicas left.", name)));
   PrintUnregisterHint(session, view, drained);
   return code;
@@ -305,7 +215,8 @@ absl::StatusOr<int> ReassignOnce(Session& session) {
     session.PrintNote(fmt::format("Broker {} is down, so no replicas move to it.", broker));
   }
   if (!options.Has("dry-run")) {
-    return ExecuteMoves(session, plan.moves, plan.in_progress, ResultOfSpread(view, plan, spread),
+    const bool keeps_factors = spread.replicas == 0;
+    return ExecuteMoves(session, plan, keeps_factors, ResultOfSpread(view, plan, keeps_factors),
                         "The topics are spread evenly.");
   }
   session.Print(TableOf(view, plan.moves, spread.by_size), kNoMovesText);

@@ -5,19 +5,16 @@
 #include <string>
 #include <utility>
 
+#include "common/majority.h"
 #include "coordinator/metadata/controller/placement.h"
 
 namespace garam {
 namespace {
 
-// How many brokers a majority of so many replicas survives.
-size_t Survives(size_t replicas) { return (replicas - 1) / 2; }
-
 // How many replicas a partition is to have that has `replicas`.
 size_t SizeFor(const std::vector<NodeId>& replicas, size_t takers, int32_t wanted) {
   const size_t reach = std::min(static_cast<size_t>(wanted), replicas.size() + takers);
-  const bool better = reach > replicas.size() && Survives(reach) > Survives(replicas.size());
-  return better ? reach : replicas.size();
+  return ToleratesMoreFailures(reach, replicas.size()) ? reach : replicas.size();
 }
 
 }  // namespace
