@@ -16,9 +16,11 @@ namespace {
 
 using Partition = client::TopicPartition;
 
-// Whether a move in progress lowers the partition's replication factor.
-bool IsBeingLowered(const admin::ClusterView& view, const Partition& partition) {
-  if (view.restorations.contains(partition)) return false;  // It gets its factor back.
+// Whether a move in progress lowers the partition's replication factor, and no restoration raises
+// it above `planned` again.
+bool IsBeingLowered(const admin::ClusterView& view, const Partition& partition, size_t planned) {
+  const auto restoration = view.restorations.find(partition);
+  if (restoration != view.restorations.end() && restoration->second > planned) return false;
   const auto move = view.moving.find(partition);
   return move != view.moving.end() && move->second.removing.size() > move->second.adding.size();
 }
@@ -73,7 +75,7 @@ MoveResult ResultOfSpread(const admin::ClusterView& view, const admin::Reassignm
     const Partition partition{each.topic, each.partition};
     result.replicas[partition] = {
         .brokers = {each.replicas.begin(), each.replicas.end()},
-        .may_have_more = keeps_factors && !IsBeingLowered(view, partition)};
+        .may_have_more = keeps_factors && !IsBeingLowered(view, partition, each.replicas.size())};
   };
   for (const admin::Placement& placement : plan.placements) {
     if (plan.in_progress.contains({placement.topic, placement.partition})) expect(placement);

@@ -247,6 +247,10 @@ TEST_F(GaramClusterTest, ACancelledEarlierMoveToFewerReplicasIsAFailure) {
   EXPECT_EQ(Run("cluster reassign --by-count --to 1,2"), 1);
   EXPECT_THAT(err_.str(), HasSubstr("1 partition did not move, such as orders-0"));
   polls_ = 3;
+  network_.read_only.restorations = {{"orders", 0, 2}};  // The move removes a surplus replica.
+  EXPECT_EQ(Run("cluster reassign --by-count --to 1,2"), 1);
+  EXPECT_THAT(err_.str(), HasSubstr("1 partition did not move, such as orders-0"));
+  polls_ = 3;
   network_.read_only.restorations = {{"orders", 0, 3}};  // The controller adds broker 3 again.
   EXPECT_EQ(Run("cluster reassign --by-count"), 0) << err_.str();
   polls_ = 3;
