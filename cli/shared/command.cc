@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <csignal>
 #include <ctime>
 #include <ostream>
 
@@ -153,6 +154,10 @@ absl::StatusOr<std::unique_ptr<client::Client>> MakeClient(Invocation& invocatio
     return absl::InvalidArgumentError(fmt::format("Failed to create new KafkaAdminClient\n{}",
                                                   std::string(settings.status().message())));
   }
+  // A request can wait for a minute, and the user may interrupt it. As in Kafka's tools, the output
+  // therefore appears at once, and a closed pipe does not end the command between two changes.
+  invocation.out << std::unitbuf;
+  std::signal(SIGPIPE, SIG_IGN);
   return std::make_unique<client::Client>(
       *std::move(settings), invocation.network,
       [&invocation](std::string_view line) { LogWarning(invocation, line); });

@@ -64,6 +64,7 @@ absl::StatusOr<client::Properties> FileProperties(const Options& options, std::s
 
 // Creates a client from --bootstrap-server and the properties file that `file_option` names.
 // `fixed` overrides the file. The errors imitate those of creating Kafka's AdminClient.
+// Afterwards, the command's output is unbuffered and SIGPIPE is ignored.
 absl::StatusOr<std::unique_ptr<client::Client>> MakeClient(Invocation& invocation,
                                                            const Options& options,
                                                            std::string_view file_option,

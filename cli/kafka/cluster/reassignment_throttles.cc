@@ -19,12 +19,20 @@ constexpr char kLogDirRate[] = "replica.alter.log.dirs.io.max.bytes.per.second";
 constexpr char kLeaderReplicas[] = "leader.replication.throttled.replicas";
 constexpr char kFollowerReplicas[] = "follower.replication.throttled.replicas";
 
-absl::Status AlterBrokers(client::Client& client, const std::set<int32_t>& brokers,
+// A request to a stopped broker fails only after the timeout, so the running brokers come first.
+// Each of them is altered even if another fails.
+absl::Status AlterBrokers(client::Client& client, std::set<int32_t> brokers,
                           const std::vector<ConfigChange>& changes) {
-  for (const int32_t broker : brokers) {
-    RETURN_IF_ERROR(
-        client::AlterConfigs(client, {ResourceType::kBroker, std::to_string(broker)}, changes));
+  const auto alter = [&](int32_t broker) {
+    return client::AlterConfigs(client, {ResourceType::kBroker, std::to_string(broker)}, changes);
+  };
+  ASSIGN_OR_RETURN(const kafka::MetadataResponse cluster, client.Cluster());
+  absl::Status status;
+  for (const auto& running : cluster.brokers) {
+    if (brokers.erase(running.node_id) > 0) status.Update(alter(running.node_id));
   }
+  RETURN_IF_ERROR(status);
+  for (const int32_t stopped : brokers) RETURN_IF_ERROR(alter(stopped));
   return absl::OkStatus();
 }
 
