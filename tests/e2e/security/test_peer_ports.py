@@ -1,8 +1,6 @@
 """In every layout and with every pair of listener protocols, no port admits a client as a node if its listener
 authenticates."""
 import itertools
-import os
-import pathlib
 import socket
 import ssl
 
@@ -11,6 +9,7 @@ import pytest
 from support import secure
 from support.cluster import PATIENCE, await_line, eventually
 from support.layouts import with_controllers, with_zookeeper
+from support.processes import listening_sockets
 from support.peers import GRPC_PREFACE, response_to
 from support.releases import broker_of
 from tools.cluster import wire
@@ -25,10 +24,7 @@ VOTERS, BOOTSTRAP_SERVERS = "controller.quorum.voters", "controller.quorum.boots
 
 
 def listening_ports(node):
-    process = pathlib.Path(f"/proc/{node.process.pid}")
-    sockets = {os.path.basename(os.path.realpath(link)) for link in (process / "fd").iterdir()}
-    rows = [line.split() for table in process.glob("net/tcp*") for line in table.read_text().splitlines()[1:]]
-    return {int(row[1][-4:], 16) for row in rows if row[3] == "0A" and f"socket:[{row[9]}]" in sockets}
+    return {port for _, port in listening_sockets(node.process)}
 
 
 def completes_handshake(port, bits, context):

@@ -1,37 +1,16 @@
 """Where brokers listen, and restarts at other addresses: the configuration overrides the stored addresses."""
-import ipaddress
-import pathlib
-import struct
-
 import confluent_kafka
 import pytest
 from confluent_kafka.admin import AdminClient
 
 from support import kcat
 from support.cluster import PATIENCE, eventually
+from support.processes import listening_sockets
 from tools.cluster.ports import HOST, free_ports
 
-LISTENS = "0A"  # The state in /proc/net/tcp.
 
-
-def address_of(text):
-    """Parses an address of /proc/net/tcp, which consists of 32-bit words in host byte order."""
-    words = struct.unpack(f">{len(text) // 8}I", bytes.fromhex(text))
-    address = ipaddress.ip_address(struct.pack(f"={len(words)}I", *words))
-    return str(getattr(address, "ipv4_mapped", None) or address)
-
-
-def addresses_listened_on(pid):
-    """The local addresses of the process's listening sockets."""
-    links = [link for link in pathlib.Path(f"/proc/{pid}/fd").iterdir() if link.is_symlink()]
-    sockets = {str(link.readlink()) for link in links}
-    found = set()
-    for table in ("tcp", "tcp6"):
-        for line in pathlib.Path(f"/proc/{pid}/net/{table}").read_text().splitlines()[1:]:
-            words = line.split()
-            if words[3] == LISTENS and f"socket:[{words[9]}]" in sockets:
-                found.add(address_of(words[1].partition(":")[0]))
-    return found
+def addresses_listened_on(broker):
+    return {address for address, _ in listening_sockets(broker.process)}
 
 
 def group_of(cluster):
@@ -116,7 +95,7 @@ def test_another_cluster_may_take_over_the_old_addresses(make_cluster):
 
 def test_brokers_listen_only_on_the_configured_address(healthy):
     for broker in healthy.running():
-        assert addresses_listened_on(broker.process.pid) == {HOST}
+        assert addresses_listened_on(broker) == {HOST}
 
 
 def test_a_cluster_forms_where_there_is_only_ipv6(make_cluster):
@@ -132,4 +111,4 @@ def test_a_cluster_forms_where_there_is_only_ipv6(make_cluster):
     kcat.produce(servers, "t", b"one\n", "-X", "acks=all")
     assert kcat.consume(servers, "t", "%s\n") == ["one"]
     for broker in cluster.running():
-        assert addresses_listened_on(broker.process.pid) == {"::1"}
+        assert addresses_listened_on(broker) == {"::1"}

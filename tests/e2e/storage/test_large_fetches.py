@@ -2,7 +2,6 @@
 import concurrent.futures
 import contextlib
 import os
-import pathlib
 import random
 import resource
 import socket
@@ -15,6 +14,7 @@ import pytest
 
 from support import secure
 from support.cluster import eventually
+from support.processes import thread_names
 from tools.cluster import wire
 
 pytestmark = pytest.mark.garam_only
@@ -59,8 +59,7 @@ def produce(cluster, batches, count, partition=0):
 
 
 def send_threads(broker):
-    threads = pathlib.Path(f"/proc/{broker.process.pid}/task").glob("*/comm")
-    return {name for thread in threads if (name := thread.read_text().strip()).startswith("garam-send")}
+    return {name for name in thread_names(broker.process) if name.startswith("garam-send")}
 
 
 def has_sent_ranges(broker):
