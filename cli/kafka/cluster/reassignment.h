@@ -34,6 +34,8 @@ using LogDirByReplica = std::map<Replica, std::string>;
 struct Plan {
   Assignment assignment;
   LogDirByReplica directories;  // Omits replicas whose directory is "any".
+
+  Assignment ReplicasWithDirectory() const;
 };
 // With `validate`, rejects an empty plan, an empty replica list, and duplicate partitions or
 // replicas.

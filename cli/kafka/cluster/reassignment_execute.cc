@@ -170,7 +170,8 @@ absl::Status Cancel(client::Client& client, const Options& options, Invocation& 
                                   active.size() == 1 ? "" : "s", ListOf(active));
   }
   // Cancel a move between log directories by moving the replica to its current directory.
-  ASSIGN_OR_RETURN(const ReplicaLogDirs log_dirs, DescribeReplicaLogDirs(client, plan.assignment));
+  ASSIGN_OR_RETURN(const ReplicaLogDirs log_dirs,
+                   DescribeReplicaLogDirs(client, plan.ReplicasWithDirectory()));
   LogDirByReplica back;
   for (const auto& [replica, directory] : plan.directories) {
     if (log_dirs.future.contains(replica) && log_dirs.current.contains(replica)) {

@@ -124,6 +124,14 @@ absl::StatusOr<std::vector<std::string>> ReadTopicsToMove(const std::string& pat
       "List of topics to reassign contains duplicate entries: [{}]", fmt::join(duplicates, ", ")));
 }
 
+Assignment Plan::ReplicasWithDirectory() const {
+  Assignment replicas;
+  for (const auto& [replica, directory] : directories) {
+    replicas[replica.partition].push_back(replica.broker);
+  }
+  return replicas;
+}
+
 std::string PlanText(const Assignment& assignment, const LogDirByReplica& directories) {
   boost::json::array partitions;
   for (const auto& [partition, nodes] : assignment) {

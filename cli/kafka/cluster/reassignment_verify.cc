@@ -75,11 +75,8 @@ absl::Status Verify(client::Client& client, const Options& options, std::ostream
   for (const auto& [partition, nodes] : plan.assignment) {
     out << StateOf(partition, nodes, moves, existing) << "\n";
   }
-  Assignment with_log_dirs;
-  for (const auto& [replica, directory] : plan.directories) {
-    with_log_dirs[replica.partition].push_back(replica.broker);
-  }
-  ASSIGN_OR_RETURN(const ReplicaLogDirs log_dirs, DescribeReplicaLogDirs(client, with_log_dirs));
+  ASSIGN_OR_RETURN(const ReplicaLogDirs log_dirs,
+                   DescribeReplicaLogDirs(client, plan.ReplicasWithDirectory()));
   std::vector<std::string> lines;
   bool is_done = moves.empty();
   for (const auto& [replica, directory] : plan.directories) {

@@ -31,10 +31,9 @@ class ReassignmentThrottlesTest : public KafkaCommandTest {
     };
   }
 
-  std::string VerifyLine() const {
-    return "kafka-reassign-partitions --bootstrap-server b2:9092 --verify "
-           "--reassignment-json-file " +
-           plan_;
+  int RunOnPlan(const std::string& action) {
+    return Run("kafka-reassign-partitions --bootstrap-server b2:9092 " + action +
+               " --reassignment-json-file " + plan_);
   }
 
   const std::string plan_ = testing::TempDir() + "/throttled-plan.json";
@@ -42,13 +41,16 @@ class ReassignmentThrottlesTest : public KafkaCommandTest {
 };
 
 TEST_F(ReassignmentThrottlesTest, AStoppedBrokerLeavesNoOtherBrokerThrottled) {
-  EXPECT_EQ(Run(VerifyLine()), 1);
+  EXPECT_EQ(RunOnPlan("--verify"), 1);
   EXPECT_THAT(cleared_, ElementsAre("1", "2"));
 }
 
 TEST_F(ReassignmentThrottlesTest, AnUnreachableBrokerLeavesNoOtherBrokerThrottled) {
   network_.down = {"b1"};
-  EXPECT_EQ(Run(VerifyLine()), 1);
+  EXPECT_EQ(RunOnPlan("--verify"), 1);
+  EXPECT_THAT(cleared_, ElementsAre("2"));
+  cleared_.clear();
+  EXPECT_EQ(RunOnPlan("--cancel"), 1);
   EXPECT_THAT(cleared_, ElementsAre("2"));
 }
 
@@ -67,7 +69,7 @@ TEST_F(ReassignmentThrottlesTest, TheOutputIsFlushedBeforeTheCommandWaits) {
     if (cleared_.empty()) before_requests = flushed.text;
     return respond(request);
   };
-  EXPECT_EQ(Run(VerifyLine()), 1);
+  EXPECT_EQ(RunOnPlan("--verify"), 1);
   EXPECT_THAT(before_requests, HasSubstr("Clearing broker-level throttles on brokers 0,1,2\n"));
   out.rdbuf(original);
 }
