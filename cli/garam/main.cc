@@ -1,5 +1,6 @@
 // Runs `garam`, or a kafka-* command if that is the program's name or its first argument.
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cstdlib>
@@ -19,6 +20,16 @@ void ReserveClosedStreams() {
   for (const int stream : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) {
     if (fcntl(stream, F_GETFD) < 0) open("/dev/null", stream == STDIN_FILENO ? O_WRONLY : O_RDONLY);
   }
+}
+
+// Whether a write to standard output has failed, as on a full disk. A closed pipe or a closed
+// stream means that the caller wants no more output, and does not count.
+bool HasLostOutput() {
+  if (std::cout.flush()) return false;
+  struct stat file {};
+  if (fstat(STDOUT_FILENO, &file) != 0) return true;
+  const bool is_pipe = S_ISFIFO(file.st_mode) || S_ISSOCK(file.st_mode);
+  return !is_pipe && (fcntl(STDOUT_FILENO, F_GETFL) & O_ACCMODE) != O_RDONLY;
 }
 
 int Main(int count, char** values) {
@@ -55,8 +66,10 @@ int Main(int count, char** values) {
                                  .out = TerminalOf(STDOUT_FILENO),
                                  .err = TerminalOf(STDERR_FILENO)});
   }
-  std::cout.flush();
-  return code;
+  if (!HasLostOutput()) return code;
+  std::cerr << "error: a write to standard output failed, so the output is incomplete\n"
+               "hint: Check the free disk space.\n";
+  return code == 0 ? 1 : code;
 }
 
 }  // namespace
