@@ -115,9 +115,10 @@ absl::Status ClearThrottles(client::Client& client, const Assignment& assignment
   }
   out << fmt::format("Clearing broker-level throttles on broker{} {}\n",
                      brokers.size() == 1 ? "" : "s", fmt::join(brokers, ","));
-  RETURN_IF_ERROR(AlterBrokers(
+  // The topics are cleared even if a broker is down.
+  absl::Status status = AlterBrokers(
       client, brokers,
-      {{kLeaderRate, std::nullopt}, {kFollowerRate, std::nullopt}, {kLogDirRate, std::nullopt}}));
+      {{kLeaderRate, std::nullopt}, {kFollowerRate, std::nullopt}, {kLogDirRate, std::nullopt}});
   out << fmt::format("Clearing topic-level throttles on topic{} {}\n",
                      topics.size() == 1 ? "" : "s", fmt::join(topics, ","));
   for (const std::string& topic : topics) {
@@ -125,7 +126,7 @@ absl::Status ClearThrottles(client::Client& client, const Assignment& assignment
         client::AlterConfigs(client, {ResourceType::kTopic, topic},
                              {{kLeaderReplicas, std::nullopt}, {kFollowerReplicas, std::nullopt}}));
   }
-  return absl::OkStatus();
+  return status;
 }
 
 }  // namespace garam::cli

@@ -40,18 +40,18 @@ class ReassignmentThrottlesTest : public KafkaCommandTest {
   std::vector<std::string> cleared_;
 };
 
-TEST_F(ReassignmentThrottlesTest, AStoppedBrokerLeavesNoOtherBrokerThrottled) {
+TEST_F(ReassignmentThrottlesTest, AStoppedBrokerLeavesNothingElseThrottled) {
   EXPECT_EQ(RunOnPlan("--verify"), 1);
-  EXPECT_THAT(cleared_, ElementsAre("1", "2"));
+  EXPECT_THAT(cleared_, ElementsAre("1", "2", "t"));
 }
 
-TEST_F(ReassignmentThrottlesTest, AnUnreachableBrokerLeavesNoOtherBrokerThrottled) {
+TEST_F(ReassignmentThrottlesTest, AnUnreachableBrokerLeavesNothingElseThrottled) {
   network_.down = {"b1"};
   EXPECT_EQ(RunOnPlan("--verify"), 1);
-  EXPECT_THAT(cleared_, ElementsAre("2"));
+  EXPECT_THAT(cleared_, ElementsAre("2", "t"));
   cleared_.clear();
   EXPECT_EQ(RunOnPlan("--cancel"), 1);
-  EXPECT_THAT(cleared_, ElementsAre("2"));
+  EXPECT_THAT(cleared_, ElementsAre("2", "t"));
 }
 
 TEST_F(ReassignmentThrottlesTest, TheOutputIsFlushedBeforeTheCommandWaits) {
