@@ -1,6 +1,5 @@
 // Runs `garam`, or a kafka-* command if that is the program's name or its first argument.
 #include <fcntl.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cstdlib>
@@ -9,6 +8,7 @@
 
 #include "cli/garam/run.h"
 #include "cli/kafka/command_table.h"
+#include "cli/shared/closed_output.h"
 #include "cli/shared/escaped_output.h"
 
 namespace garam::cli {
@@ -25,11 +25,8 @@ void ReserveClosedStreams() {
 // Whether a write to standard output has failed, as on a full disk. A closed pipe or a closed
 // stream means that the caller wants no more output, and does not count.
 bool HasLostOutput() {
-  if (std::cout.flush()) return false;
-  struct stat file {};
-  if (fstat(STDOUT_FILENO, &file) != 0) return true;
-  const bool is_pipe = S_ISFIFO(file.st_mode) || S_ISSOCK(file.st_mode);
-  return !is_pipe && (fcntl(STDOUT_FILENO, F_GETFL) & O_ACCMODE) != O_RDONLY;
+  if (std::cout.flush() || HasReaderClosed(STDOUT_FILENO)) return false;
+  return (fcntl(STDOUT_FILENO, F_GETFL) & O_ACCMODE) != O_RDONLY;
 }
 
 int Main(int count, char** values) {
@@ -68,7 +65,7 @@ int Main(int count, char** values) {
   }
   if (!HasLostOutput()) return code;
   std::cerr << "error: a write to standard output failed, so the output is incomplete\n"
-               "hint: Check the free disk space.\n";
+               "hint: The disk may be full, or the pipe may be non-blocking.\n";
   return code == 0 ? 1 : code;
 }
 

@@ -36,11 +36,13 @@ class RecordPrinter {
       : consumer_(consumer), out_(out), limits_(std::move(limits)) {}
 
   // Flushes the output whenever no further record is available. Returns an error of the consumer or
-  // of `write`, kDeadlineExceeded after the idle timeout, or kCancelled if `out` has been closed.
+  // of `write`, kDeadlineExceeded after the idle timeout, or kCancelled if a write to `out` fails.
+  // The consumer commits only the records that have been flushed.
   absl::Status Run(const Write& write);
   int64_t count() const { return count_; }
 
  private:
+  absl::Status WriteRecords(const Write& write);
   bool Print();
   // Returns null when `is_over` is true.
   absl::StatusOr<const client::Record*> Next();

@@ -83,7 +83,7 @@ class NativeConsumer final : public Consumer, private HandleOwner {
   ~NativeConsumer() override {
     if (subscription_) {
       is_closing_ = true;
-      if (settings_.commits) StorePositionsAfterMarkers();
+      if (settings_.commits && unacknowledged_.empty()) StorePositionsAfterMarkers();
     }
     message_.reset();
     if (handle_ == nullptr || Close()) return;
@@ -175,6 +175,17 @@ class NativeConsumer final : public Consumer, private HandleOwner {
     return nullptr;
   }
 
+  void RequireAcknowledgements(std::function<void()> flush) override { flush_ = std::move(flush); }
+
+  void Acknowledge() override {
+    if (unacknowledged_.empty()) return;
+    const PartitionList list(rd_kafka_topic_partition_list_new(0));
+    for (const auto& [topic, partition, offset] : std::exchange(unacknowledged_, {})) {
+      rd_kafka_topic_partition_list_add(list.get(), topic.c_str(), partition)->offset = offset;
+    }
+    rd_kafka_offsets_store(handle_.get(), list.get());
+  }
+
  private:
   // librdkafka reports an end only after an empty fetch, which a busy partition never has. This is
   // true once for each partition, after the last record below its first known high watermark.
@@ -259,12 +270,21 @@ class NativeConsumer final : public Consumer, private HandleOwner {
     rd_kafka_sasl_set_credentials(handle_.get(), username_.c_str(), password_.c_str());
   }
 
-  // Stores the position in the partition of message_. librdkafka commits what is stored:
-  // periodically, before a rebalance and when it closes. It refuses only if the partition is no
-  // longer assigned.
+  // Stores the position in the partition of message_, or keeps it for Acknowledge. librdkafka
+  // commits what is stored: periodically, before a rebalance and when it closes. It refuses only if
+  // the partition is no longer assigned.
   void StorePosition(int64_t position) {
     if (!settings_.commits) return;
-    rd_kafka_offset_store(message_->rkt, message_->partition, position - 1);  // It adds 1.
+    if (!flush_) {
+      rd_kafka_offset_store(message_->rkt, message_->partition, position - 1);  // It adds 1.
+      return;
+    }
+    const std::string_view topic = rd_kafka_topic_name(message_->rkt);
+    if (unacknowledged_.empty() || unacknowledged_.back().partition != message_->partition ||
+        unacknowledged_.back().topic != topic) {
+      unacknowledged_.push_back({std::string(topic), message_->partition});
+    }
+    unacknowledged_.back().offset = position;
   }
 
   // Transaction markers after the last record count as read. A poll passes over them.
@@ -321,6 +341,7 @@ class NativeConsumer final : public Consumer, private HandleOwner {
   void OnRebalance(rd_kafka_t* handle, rd_kafka_resp_err_t kind,
                    rd_kafka_topic_partition_list_t* partitions) override {
     const bool is_assignment = kind == RD_KAFKA_RESP_ERR__ASSIGN_PARTITIONS;
+    if (!is_assignment && flush_ && !is_closing_) flush_();
     if (is_assignment && partitions->cnt > 0 && !is_closing_ && starts_->AreNeeded()) {
       ResetOffsets(*partitions);
     }
@@ -357,6 +378,8 @@ class NativeConsumer final : public Consumer, private HandleOwner {
   const std::function<void(std::string_view)> warn_;
   const std::function<void(size_t assigned, bool is_given)> rebalanced_;
   const std::function<void(const std::string& topic, int32_t partition, int64_t offset)> at_end_;
+  std::function<void()> flush_;
+  std::vector<Position> unacknowledged_;  // In the order of the records.
   Handle handle_;
   std::unique_ptr<rd_kafka_message_t, DestroyMessage> message_;
   client::Record record_;

@@ -58,6 +58,12 @@ class Consumer {
   // Returns the next record, or null if none arrives within `timeout`. The record is valid until
   // the next call. An error is fatal; transient errors are reported as warnings.
   virtual absl::StatusOr<const client::Record*> Poll(std::chrono::milliseconds timeout) = 0;
+
+  // For a caller that buffers records. Afterwards, the consumer commits a position only if
+  // Acknowledge has followed the Poll that reached it. Before the consumer gives up partitions,
+  // Poll calls `flush`, which may call Acknowledge.
+  virtual void RequireAcknowledgements(std::function<void()> flush) = 0;
+  virtual void Acknowledge() = 0;
 };
 
 }  // namespace garam::rdkafka

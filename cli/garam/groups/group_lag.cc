@@ -145,7 +145,8 @@ absl::StatusOr<int> ShowLag(Session& session) {
     if (code == 0 || !now.empty()) {
       RedrawTable(session, LagTable(now, watches ? &before : nullptr, elapsed), shown);
     }
-    if (code != 0 || !watches || (most && IsTotalLagAtMost(now, *most))) return code;
+    const bool is_over = most ? IsTotalLagAtMost(now, *most) : !session.invocation().out;
+    if (code != 0 || !watches || is_over) return code;
     before = std::move(now);
     previous_sampled_at = sampled_at;
     network.Pause(kLagPollInterval);

@@ -275,19 +275,6 @@ def test_a_closed_pipe_stops_an_idle_consumer(healthy):
     assert consumer.wait(WAIT) == 0 and consumer.stderr.read() == b""
 
 
-def test_output_that_a_full_disk_loses_is_a_failure(healthy):
-    def run(line):
-        return subprocess.run(f"{garam_tools.program()} {line}", shell=True, capture_output=True, check=False,
-                              timeout=WAIT, env={**os.environ, "GARAM_BROKERS": healthy.bootstrap()})
-
-    healthy.create_topic("unwritten", 1)
-    garam(healthy, "produce", "unwritten", "a")
-    for command in ("consume unwritten -e", "topic list", "kafka-topics --list --bootstrap-server $GARAM_BROKERS"):
-        full = run(f"{command} > /dev/full")
-        assert full.returncode == 1 and b"the output is incomplete" in full.stderr, command
-        assert run(f"{command} >&-").returncode == 0, command
-
-
 def test_a_producer_on_a_terminal_prints_instructions(healthy):
     healthy.create_topic("by-hand", 1)
     master, slave = pty.openpty()

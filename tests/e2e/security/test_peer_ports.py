@@ -9,8 +9,8 @@ import pytest
 from support import secure
 from support.cluster import PATIENCE, await_line, eventually
 from support.layouts import with_controllers, with_zookeeper
-from support.processes import listening_sockets
 from support.peers import GRPC_PREFACE, response_to
+from support.processes import listening_sockets
 from support.releases import broker_of
 from tools.cluster import wire
 from tools.cluster.ports import HOST, free_ports
