@@ -8,8 +8,8 @@
 
 #include "cli/garam/run.h"
 #include "cli/kafka/command_table.h"
-#include "cli/shared/closed_output.h"
 #include "cli/shared/escaped_output.h"
+#include "cli/shared/output_descriptor.h"
 
 namespace garam::cli {
 namespace {

@@ -17,7 +17,11 @@ namespace garam::cli {
 class EscapedOutput final : public std::streambuf {
  public:
   explicit EscapedOutput(std::ostream& stream) : stream_(stream), target_(*stream.rdbuf(this)) {}
-  ~EscapedOutput() override { stream_.rdbuf(&target_); }
+  ~EscapedOutput() override {
+    const std::ios::iostate state = stream_.rdstate();
+    stream_.rdbuf(&target_);  // This clears the state.
+    stream_.setstate(state);
+  }
   EscapedOutput(const EscapedOutput&) = delete;
   EscapedOutput& operator=(const EscapedOutput&) = delete;
 

@@ -1,6 +1,6 @@
 #include "cli/shared/record_printer.h"
 
-#include "cli/shared/closed_output.h"
+#include "cli/shared/output_descriptor.h"
 #include "common/status.h"
 
 namespace garam::cli {
@@ -26,7 +26,11 @@ absl::Status RecordPrinter::Limits::CheckIdle(steady_clock::time_point since) co
 }
 
 absl::Status RecordPrinter::Run(const Write& write) {
-  consumer_.RequireAcknowledgements([this] { Print(); });
+  // A write to a slow reader can take longer than max.poll.interval.ms. The consumer has then left
+  // its group, cannot commit, and would write the same records again without end.
+  if (!CanWaitForReader(limits_.out_descriptor)) {
+    consumer_.RequireAcknowledgements([this] { Print(); });
+  }
   absl::Status status = WriteRecords(write);
   if (!Print()) status.Update(CannotWrite());
   return status;

@@ -37,7 +37,7 @@ class RecordPrinter {
 
   // Flushes the output whenever no further record is available. Returns an error of the consumer or
   // of `write`, kDeadlineExceeded after the idle timeout, or kCancelled if a write to `out` fails.
-  // The consumer commits only the records that have been flushed.
+  // Unless `out` can wait for a reader, the consumer commits only the records that were flushed.
   absl::Status Run(const Write& write);
   int64_t count() const { return count_; }
 

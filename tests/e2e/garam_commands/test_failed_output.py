@@ -1,11 +1,12 @@
 """Commands whose standard output cannot be written."""
 import os
+import pty
 import subprocess
 
 import pytest
 
 from support import garam_tools
-from support.cluster import PATIENCE
+from support.cluster import PATIENCE, eventually
 
 RECORDS = 50_000  # Several times the commands' output buffer, and that of a pipe.
 CONSOLE = "kafka-console-consumer --bootstrap-server $GARAM_BROKERS --topic numbers --from-beginning"
@@ -39,11 +40,31 @@ def test_a_full_disk_is_a_failure_and_a_closed_stream_is_not(shell, command):
     assert shell(f"garam {command} >&-").returncode == 0
 
 
-def test_a_full_pipe_that_does_not_block_is_a_failure(shell):
-    reader, writer = os.pipe()
+@pytest.mark.parametrize("make_output", [os.pipe, pty.openpty])
+@pytest.mark.parametrize("command", ["consume numbers -e", CONSOLE])
+def test_a_full_pipe_or_terminal_that_does_not_block_is_a_failure(shell, make_output, command):
+    reader, writer = make_output()
     with open(reader), open(writer, "w"):
         os.set_blocking(writer, False)
-        assert has_failed(shell("garam consume numbers -e", stdout=writer))
+        assert has_failed(shell(f"garam {command}", stdout=writer))
+
+
+def test_a_reader_that_stalls_beyond_the_poll_interval_gets_no_record_twice(shell, shared):
+    def state():
+        return shell("garam kafka-consumer-groups --bootstrap-server $GARAM_BROKERS --describe --state "
+                     "--group stalled").stdout
+
+    settings = ("max.poll.interval.ms=6000", "session.timeout.ms=6000", "auto.commit.interval.ms=100")
+    command = [garam_tools.program(), *CONSOLE.replace("$GARAM_BROKERS", shared.bootstrap()).split(),
+               "--group=stalled", f"--max-messages={RECORDS}", *(f"--command-property={each}" for each in settings)]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, bufsize=0) as consumer:
+        try:
+            first = consumer.stdout.read(1)
+            eventually(lambda: "Empty" in state(), what="the blocked consumer leaves its group", pause=0.2)
+            rest, _ = consumer.communicate(timeout=30 * PATIENCE)
+        finally:
+            consumer.kill()
+    assert sorted(map(int, (first + rest).split())) == [*range(1, RECORDS + 1)]
 
 
 @pytest.mark.parametrize(("group", "command"), [("own", "consume numbers -e"), ("console", CONSOLE)])
