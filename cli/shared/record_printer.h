@@ -39,11 +39,12 @@ class RecordPrinter {
   // of `write`, kDeadlineExceeded after the idle timeout, or kCancelled if a write to `out` fails.
   // Unless `out` can wait for a reader, the consumer commits only the records that were flushed.
   absl::Status Run(const Write& write);
+  // Writes the buffered text, and returns whether all writes have succeeded.
+  bool Print();
   int64_t count() const { return count_; }
 
  private:
   absl::Status WriteRecords(const Write& write);
-  bool Print();
   // Returns null when `is_over` is true.
   absl::StatusOr<const client::Record*> Next();
 

@@ -12,7 +12,7 @@ class StopSignal {
  public:
   // Construct it before any thread starts: an existing thread does not block the signals, so they
   // would terminate the process. `stop` runs once, on a separate thread, with the conventional exit
-  // code (128 + the signal). A second signal terminates the process immediately.
+  // code (128 + the signal). A second signal terminates the process if `stop` is still running.
   explicit StopSignal(std::function<void(int exit_code)> stop);
   ~StopSignal();
   StopSignal(const StopSignal&) = delete;

@@ -129,6 +129,7 @@ absl::Status Print(Invocation& invocation, const Options& options, Formatter& fo
     const absl::Status status = formatter.Write(record, out);
     if (status.ok()) return status;
     if (!options.Has("skip-message-on-error")) return absl::DataLossError(status.message());
+    printer.Print();  // The records before this one are committed even if standard error blocks.
     LogError(invocation,
              absl::UnknownError(fmt::format("Error processing message, skipping this message: \n{}",
                                             std::string(status.message()))));

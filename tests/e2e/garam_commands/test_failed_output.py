@@ -75,3 +75,23 @@ def test_a_group_skips_no_record_after_a_failed_write(shell, tmp_path, group, co
     resumed = shell(f"garam consume numbers -e --group {group}").stdout.split()
     assert len(resumed) < RECORDS
     assert {*map(int, written + resumed)} == {*range(1, RECORDS + 1)}
+
+
+def test_a_stalled_standard_error_does_not_hold_back_the_commits_of_a_file(shell, shared, tmp_path):
+    def committed():
+        lines = shell("garam kafka-consumer-groups --bootstrap-server $GARAM_BROKERS --describe --group noisy").stdout
+        return any(row[:2] == ["noisy", "malformed"] and row[3] not in ("-", "0")
+                   for row in map(str.split, lines.splitlines()))
+
+    shared.create_topic("malformed", 1)
+    assert shell(f"seq {RECORDS} | garam produce malformed").returncode == 0
+    command = [garam_tools.program(), "kafka-console-consumer", f"--bootstrap-server={shared.bootstrap()}",
+               "--topic=malformed", "--group=noisy", "--from-beginning", "--skip-message-on-error",
+               "--value-deserializer=org.apache.kafka.common.serialization.LongDeserializer",
+               "--command-property=auto.commit.interval.ms=100"]
+    with open(tmp_path / "records", "w") as file, \
+            subprocess.Popen(command, stdout=file, stderr=subprocess.PIPE) as consumer:
+        try:
+            eventually(committed, pause=0.2)
+        finally:
+            consumer.kill()
