@@ -43,7 +43,8 @@ absl::Status RecordPrinter::WriteRecords(const Write& write) {
     ++count_;
     RETURN_IF_ERROR(write(*record, text_));
     const bool is_full = text_.size() >= kOutputBytes || count_ % kOutputRecords == 0;
-    if (is_full && !Print()) return CannotWrite();
+    if (is_full) Print();
+    if (!out_) return CannotWrite();  // `write` may have called Print too.
   }
   return absl::OkStatus();
 }

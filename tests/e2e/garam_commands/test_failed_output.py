@@ -10,6 +10,7 @@ from support.cluster import PATIENCE, eventually
 
 RECORDS = 50_000  # Several times the commands' output buffer, and that of a pipe.
 CONSOLE = "kafka-console-consumer --bootstrap-server $GARAM_BROKERS --topic numbers --from-beginning"
+AS_LONG = "--value-deserializer=org.apache.kafka.common.serialization.LongDeserializer"
 
 
 @pytest.fixture(scope="module")
@@ -86,8 +87,7 @@ def test_a_stalled_standard_error_does_not_hold_back_the_commits_of_a_file(shell
     shared.create_topic("malformed", 1)
     assert shell(f"seq {RECORDS} | garam produce malformed").returncode == 0
     command = [garam_tools.program(), "kafka-console-consumer", f"--bootstrap-server={shared.bootstrap()}",
-               "--topic=malformed", "--group=noisy", "--from-beginning", "--skip-message-on-error",
-               "--value-deserializer=org.apache.kafka.common.serialization.LongDeserializer",
+               "--topic=malformed", "--group=noisy", "--from-beginning", "--skip-message-on-error", AS_LONG,
                "--command-property=auto.commit.interval.ms=100"]
     with open(tmp_path / "records", "w") as file, \
             subprocess.Popen(command, stdout=file, stderr=subprocess.PIPE) as consumer:
@@ -95,3 +95,10 @@ def test_a_stalled_standard_error_does_not_hold_back_the_commits_of_a_file(shell
             eventually(committed, pause=0.2)
         finally:
             consumer.kill()
+
+
+def test_skipped_records_do_not_hide_a_failed_write(shell, shared):
+    shared.create_topic("mixed", 1)
+    assert shell("printf '%s\\n' 12345678 bad 12345678 bad | garam produce mixed").returncode == 0
+    ended = shell(f"garam {CONSOLE.replace('numbers', 'mixed')} --skip-message-on-error {AS_LONG} > /dev/full")
+    assert has_failed(ended) and ended.stderr.count("skipping this message") <= 1
