@@ -135,8 +135,9 @@ SourceChange Destination::ChangeSinceOpening(const std::vector<Topic>& topics,
 absl::Status Destination::CheckOwned(const Topic& topic) const {
   if (!OwnId(topic).empty()) return absl::OkStatus();
   if (IsOpen(topic)) {
-    return client::ErrorWithHint(
-        fmt::format("topic {} already exists, and is never overwritten", topic.name),
+    return client::WithHint(
+        absl::AlreadyExistsError(
+            fmt::format("topic {} already exists, and is never overwritten", topic.name)),
         "If an earlier run has finished, nothing is left to do. Otherwise delete the topic, or "
         "leave it out with --topic. A restore can also use --rename.");
   }

@@ -21,8 +21,8 @@ constexpr std::chrono::milliseconds kFollowIntervalMax{10'000};
 constexpr std::chrono::milliseconds kFollowIntervalPerPartition{2};
 // The number of topics without new records whose configurations and start offsets a pass reads.
 constexpr size_t kRefreshedTopics = 50;
-// A write fails with POLICY_VIOLATION if a cut-over has just opened its topic. A later pass sees
-// that the topic is open.
+// A write fails with POLICY_VIOLATION if a cut-over has just opened its topic, and a new topic
+// already exists if the cut-over has copied it first. A later pass sees that the topics are open.
 constexpr int kViolationsMax = 5;
 
 }  // namespace
@@ -156,13 +156,15 @@ absl::Status Migration::Follow(absl::FunctionRef<void()> caught_up) {
     // After an error, copied_ may be ahead of the copies.
     pass = continues.ok() ? Pass::kChangedTopics : Pass::kAllTopics;
     const kafka::ErrorCode code = client::CodeOf(continues.status());
-    violations = code == kafka::ErrorCode::kPolicyViolation ? violations + 1 : 0;
+    const bool already_exists = has_caught_up && absl::IsAlreadyExists(continues.status());
+    violations = already_exists || code == kafka::ErrorCode::kPolicyViolation ? violations + 1 : 0;
+    if (violations > kViolationsMax) return continues.status();
     if (continues.ok()) {
       if (!*continues) return absl::OkStatus();
       if (!std::exchange(has_caught_up, true)) caught_up();
-    } else if (has_caught_up && kafka::IsRetriable(code)) {
+    } else if (already_exists || (has_caught_up && kafka::IsRetriable(code))) {
       meter_.Warn(fmt::format("{} (retrying)", std::string(continues.status().message())));
-    } else if (violations == 0 || violations > kViolationsMax) {
+    } else if (violations == 0) {
       return continues.status();
     }
     network_.Pause(FollowInterval());

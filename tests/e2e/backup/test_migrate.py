@@ -1,5 +1,6 @@
 """garam migrate, from Garam and from Apache Kafka."""
 import select
+import signal
 import subprocess
 
 import pytest
@@ -22,8 +23,8 @@ def follow():
     """follow(command) starts a migration and waits until it has caught up."""
     started = []
 
-    def start(command):
-        started.append(subprocess.Popen(command, stdout=subprocess.PIPE, text=True))
+    def start(command, **pipes):
+        started.append(subprocess.Popen(command, stdout=subprocess.PIPE, text=True, **pipes))
         assert select.select([started[-1].stdout], [], [], copies.SECONDS)[0]
         assert "Following the source" in started[-1].stdout.readline()
         return started[-1]
@@ -118,6 +119,21 @@ def test_a_forced_cut_over_of_one_topic_leaves_the_others_following(make_cluster
         copies.write(source, topic, 1)
     eventually(lambda: copies.offsets_of(destination, "second") == (0, 5), what="the new record")
     assert copies.offsets_of(destination, "first") == (0, 4)
+
+
+@pytest.mark.parametrize("opens_all", [True, False])
+def test_a_follower_waits_briefly_for_a_cut_over_that_opened_a_new_topic_first(make_cluster, follow, opens_all):
+    source, destination = make_cluster(1, SETTINGS).start(), make_cluster(1, SETTINGS).start()
+    source.create_topic("old", 1)
+    follower = follow(copies.command(destination, "migrate", "--from", source.bootstrap()), stderr=subprocess.PIPE)
+    destination.create_topic("new", 1)
+    source.create_topic("new", 1)
+    assert any("topic new already exists" in line for line in follower.stderr)
+    if opens_all:
+        follower.send_signal(signal.SIGSTOP)  # It would give up after a few passes.
+        garam(destination, "config", "unset", "--topic", "old", "garam.restore.id")
+        follower.send_signal(signal.SIGCONT)
+    assert follower.wait(copies.SECONDS) == (0 if opens_all else 1)
 
 
 def test_the_commands_of_the_manual(make_cluster, tmp_path):
