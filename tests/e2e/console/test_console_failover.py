@@ -41,18 +41,20 @@ def test_the_page_works_with_one_broker_left(three, page, fault):
 def test_a_login_carries_over_and_a_change_is_not_repeated(make_cluster, page):
     cluster = web_console.start(web_console.enable_secured(make_cluster(3)).cluster)
     changes = []
+
+    def freeze(route):
+        if route.request.method == "POST":
+            cluster[1].signal(signal.SIGSTOP)
+        route.continue_()
+
     page.on("request", lambda request: request.method == "POST" and changes.append(request.url))
+    # Chromium may miss a request if the first route is added after the page has loaded.
+    page.route(f"{page_url(cluster[1])}api/v1/users", freeze)
     page.goto(page_url(cluster[1], "#/security"))
     browser.log_in(page, secure.ADMIN)
     page.get_by_role("button", name="Create user").click()
     for label in "Name", "Password", "Repeat the password":
         page.get_by_label(label, exact=True).fill("carol")
-
-    def freeze(route):
-        cluster[1].signal(signal.SIGSTOP)
-        route.continue_()
-
-    page.route("**/api/v1/users", freeze, times=1)
     page.keyboard.press("Enter")
     expect(page.get_by_role("dialog")).to_contain_text("may or may not have been made")
     other = await_other_broker(page, 1)

@@ -166,7 +166,6 @@ def test_produce_and_tail(healthy, api, page):
 def test_a_record_whose_response_is_lost_is_written_once(healthy, api, page):
     healthy.create_topic("lost", 3)
     produce(healthy, "lost", [{"value": b"a\r\nb", "partition": 0, "headers": [("source", "shop"), ("empty", None)]}])
-    open_records(page, healthy, "topic=lost&partition=0&offset=0")
 
     def open_dialog(_):
         page.locator(".detail .button:not(.icon-only)").click()
@@ -175,8 +174,10 @@ def test_a_record_whose_response_is_lost_is_written_once(healthy, api, page):
         route.fetch()
         route.abort()
 
-    browser.screenshots(page, "records-produce", open_dialog)
+    # Chromium may miss a request if the first route is added after the page has loaded.
     page.route("**/topics/lost/records", lose_response, times=1)
+    open_records(page, healthy, "topic=lost&partition=0&offset=0")
+    browser.screenshots(page, "records-produce", open_dialog)
     send = page.get_by_role("dialog").get_by_role("button", name="Produce")
     send.click()
     expect(page.get_by_text("The record may have been written.")).to_be_visible()
