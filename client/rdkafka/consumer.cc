@@ -42,6 +42,14 @@ std::span<rd_kafka_topic_partition_t> ElementsOf(const rd_kafka_topic_partition_
   return {list.elems, static_cast<size_t>(list.cnt)};
 }
 
+PartitionList ListOf(const std::vector<Position>& positions) {
+  PartitionList list(rd_kafka_topic_partition_list_new(static_cast<int>(positions.size())));
+  for (const auto& [topic, partition, offset] : positions) {
+    rd_kafka_topic_partition_list_add(list.get(), topic.c_str(), partition)->offset = offset;
+  }
+  return list;
+}
+
 // librdkafka would wait for an invalid topic, take `^…` for a pattern, and crash on a long name.
 absl::Status CheckName(const std::string& topic) {
   return IsTopicName(topic) ? absl::OkStatus() : client::InvalidTopicError(topic);
@@ -122,13 +130,12 @@ class NativeConsumer final : public Consumer, private HandleOwner {
   }
 
   absl::Status Assign(const std::vector<Position>& positions) override {
-    const PartitionList list(rd_kafka_topic_partition_list_new(static_cast<int>(positions.size())));
     StartOffsets::Offsets given;
     for (const auto& [topic, partition, offset] : positions) {
       RETURN_IF_ERROR(CheckName(topic));
-      rd_kafka_topic_partition_list_add(list.get(), topic.c_str(), partition)->offset = offset;
       given[{topic, partition}] = offset;
     }
+    const PartitionList list = ListOf(positions);
     uses_group_ = settings_.commits;
     SetOffsets(starts_->FindGiven(given), *list);
     subscription_->OnAssignedWithoutGroup();
@@ -178,12 +185,7 @@ class NativeConsumer final : public Consumer, private HandleOwner {
   void RequireAcknowledgements(std::function<void()> flush) override { flush_ = std::move(flush); }
 
   void Acknowledge() override {
-    if (unacknowledged_.empty()) return;
-    const PartitionList list(rd_kafka_topic_partition_list_new(0));
-    for (const auto& [topic, partition, offset] : std::exchange(unacknowledged_, {})) {
-      rd_kafka_topic_partition_list_add(list.get(), topic.c_str(), partition)->offset = offset;
-    }
-    rd_kafka_offsets_store(handle_.get(), list.get());
+    if (!unacknowledged_.empty()) StorePositions(*ListOf(std::exchange(unacknowledged_, {})));
   }
 
  private:
