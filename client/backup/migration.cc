@@ -101,6 +101,12 @@ absl::StatusOr<std::vector<Topic>> Migration::SelectChanged(std::vector<Topic> l
   return selected;
 }
 
+bool Migration::AreAllOpen(const std::vector<Topic>& listed) const {
+  return !opened_.empty() && std::ranges::all_of(listed, [&](const Topic& topic) {
+    return opened_.contains(topic.name) || destination_.IsOpen(topic);
+  });
+}
+
 absl::StatusOr<bool> Migration::FollowOnce(Pass pass) {
   ASSIGN_OR_RETURN(const std::vector<Topic> listed, source_.ListTopics());
   std::vector<Topic> topics = listed;
@@ -120,15 +126,20 @@ absl::StatusOr<bool> Migration::FollowOnce(Pass pass) {
                                  "If it was interrupted, run it again with --cut-over.");
   }
   // A cut-over can cover some of the topics only.
+  const std::set<std::string> opened_before = opened_;
   if (has_all) opened_.clear();
   for (const Topic& topic : topics) {
     if (is_opened(topic)) opened_.insert(topic.name);
   }
   std::erase_if(topics, is_opened);
-  const auto is_followed = [&](const Topic& topic) {
-    return copied_.contains(topic.name) && !opened_.contains(topic.name);
-  };
-  if (!opened_.empty() && std::ranges::none_of(listed, is_followed)) return false;
+  if (AreAllOpen(listed)) {
+    // The source may have got a topic between the listing and the opening.
+    if (opened_ != opened_before) return FollowOnce(Pass::kAllTopics);
+    for (const Topic& topic : topics) {
+      meter_.Warn(fmt::format("topic {} is open, but this run has not copied it", topic.name));
+    }
+    return false;
+  }
   absl::Status status = CopyRecords(topics);
   for (const Topic& topic : topics) {
     if (status.ok() && paused_.contains(topic.name)) status = CheckKeys({topic});

@@ -53,6 +53,9 @@ class Migration {
   absl::Status CheckListed(const std::vector<Topic>& listed);
   // The topics whose ends differ from their copies', and the next few of the others.
   absl::StatusOr<std::vector<Topic>> SelectChanged(std::vector<Topic> listed);
+  // Whether a cut-over has opened a copy of this process, and none of `listed` is closed or
+  // missing.
+  bool AreAllOpen(const std::vector<Topic>& listed) const;
   // Returns false if there is nothing left to follow.
   absl::StatusOr<bool> FollowOnce(Pass pass);
   std::chrono::milliseconds FollowInterval() const;

@@ -134,6 +134,23 @@ def test_a_follower_waits_briefly_for_a_cut_over_that_opened_a_new_topic_first(m
         garam(destination, "config", "unset", "--topic", "old", "garam.restore.id")
         follower.send_signal(signal.SIGCONT)
     assert follower.wait(copies.SECONDS) == (0 if opens_all else 1)
+    assert ("topic new is open, but this run has not copied it" in follower.stderr.read()) == opens_all
+
+
+def test_a_follower_copies_a_new_topic_that_the_cut_over_left_out(make_cluster, follow):
+    source, destination = make_cluster(1, SETTINGS).start(), make_cluster(1, SETTINGS).start()
+    migrate = ("migrate", "--from", source.bootstrap())
+    source.create_topic("old", 1)
+    follower = follow(copies.command(destination, *migrate))
+    follower.send_signal(signal.SIGSTOP)
+    source.create_topic("new", 1)
+    copies.write(source, "new", 3)
+    garam(destination, *migrate, "--topic", "old", "--cut-over", "--force")
+    follower.send_signal(signal.SIGCONT)
+    eventually(lambda: "new" in destination.metadata().topics and copies.offsets_of(destination, "new") == (0, 3),
+               what="the copy of the new topic")
+    garam(destination, *migrate, "--topic", "new", "--cut-over", "--force")
+    assert follower.wait(copies.SECONDS) == 0
 
 
 def test_the_commands_of_the_manual(make_cluster, tmp_path):
