@@ -132,6 +132,19 @@ SourceChange Destination::ChangeSinceOpening(const std::vector<Topic>& topics,
   return is_marked_with("") ? SourceChange::kUnknown : SourceChange::kChanged;
 }
 
+absl::StatusOr<std::optional<client::TopicPartition>> Destination::FindShorter(
+    const std::vector<Topic>& topics, const Positions& ends) {
+  ASSIGN_OR_RETURN(Leaders leaders, ReadLeaders(client_, topics));
+  for (const Topic& topic : topics) {
+    const size_t count = leaders[topic.name].size();
+    if (count < topic.partitions.size()) {
+      return client::TopicPartition{topic.name, static_cast<int32_t>(count)};
+    }
+  }
+  ASSIGN_OR_RETURN(const Positions actual, ListPositions(client_, topics, client::kLatest));
+  return FirstBelow(topics, actual, ends);
+}
+
 absl::Status Destination::CheckOwned(const Topic& topic) const {
   if (!OwnId(topic).empty()) return absl::OkStatus();
   if (IsOpen(topic)) {

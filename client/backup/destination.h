@@ -62,6 +62,9 @@ class Destination {
   // Compares `source_state` with that of the earlier run, if IsBeingOpened.
   SourceChange ChangeSinceOpening(const std::vector<Topic>& topics,
                                   std::string_view source_state) const;
+  // The first partition of the existing `topics` that is missing, or ends before `ends`.
+  absl::StatusOr<std::optional<client::TopicPartition>> FindShorter(
+      const std::vector<Topic>& topics, const Positions& ends);
 
   // Creates the topics, or updates their partitions and configuration, and returns their log ends.
   // Fails before it changes anything if one of them exists and was not created for these records.

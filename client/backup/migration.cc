@@ -33,7 +33,8 @@ absl::Status Migration::CheckListed(const std::vector<Topic>& listed) {
                                  "`garam topic list --brokers HOST:PORT` lists its topics.");
   }
   for (const auto& [name, positions] : copied_) {
-    if (std::ranges::binary_search(listed, name, {}, &Topic::name)) continue;
+    if (opened_.contains(name) || std::ranges::binary_search(listed, name, {}, &Topic::name))
+      continue;
     meter_.Warn(fmt::format("topic {} is no longer in the source; its copy is not opened", name));
   }
   return absl::OkStatus();
@@ -101,10 +102,51 @@ absl::StatusOr<std::vector<Topic>> Migration::SelectChanged(std::vector<Topic> l
   return selected;
 }
 
-bool Migration::AreAllOpen(const std::vector<Topic>& listed) const {
-  return !opened_.empty() && std::ranges::all_of(listed, [&](const Topic& topic) {
-    return opened_.contains(topic.name) || destination_.IsOpen(topic);
-  });
+bool Migration::RemoveOpened(std::vector<Topic>& topics) {
+  bool has_new = false;
+  for (Topic& topic : std::exchange(topics, {})) {
+    if (copied_.contains(topic.name) && destination_.IsOpen(topic)) {
+      has_new |= opened_.insert(topic.name).second;
+    } else {
+      opened_.erase(topic.name);
+      topics.push_back(std::move(topic));
+    }
+  }
+  return has_new;
+}
+
+absl::Status Migration::CheckOpenedElsewhere(const std::vector<Topic>& topics) {
+  if (topics.empty()) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const Positions ends, ListPositions(source_.client(), topics, client::kLatest,
+                                                       client::Isolation::kReadCommitted));
+  ASSIGN_OR_RETURN(const auto shorter, destination_.FindShorter(topics, ends));
+  if (shorter) {
+    return client::ErrorWithHint(
+        fmt::format("{} is missing or shorter in the destination, where the topic is already open",
+                    shorter->ToString()),
+        "The topic is not a copy, or the source was written to after its cut-over. If you can "
+        "delete it from the destination cluster, copy it with --topic.");
+  }
+  for (const Topic& topic : topics) {
+    meter_.Warn(fmt::format("topic {} is open, but this run has not copied it", topic.name));
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<bool> Migration::CopyFollowed(std::vector<Topic>& topics) {
+  for (const Topic& topic : topics) {
+    if (opened_.empty() || copied_.contains(topic.name) || destination_.IsOpen(topic)) continue;
+    meter_.Warn(fmt::format("topic {} is new, and needs a cut-over with --topic", topic.name));
+  }
+  absl::Status status = CopyRecords(topics);
+  for (const Topic& topic : topics) {
+    if (status.ok() && paused_.contains(topic.name)) status = CheckKeys({topic});
+  }
+  if (status.ok()) return true;
+  // A copy that was opened during this pass differs from the source once producers write to it.
+  RETURN_IF_ERROR(destination_.Inspect(topics));
+  if (RemoveOpened(topics)) return FollowOnce(Pass::kAllTopics);
+  return status;
 }
 
 absl::StatusOr<bool> Migration::FollowOnce(Pass pass) {
@@ -117,38 +159,17 @@ absl::StatusOr<bool> Migration::FollowOnce(Pass pass) {
   RETURN_IF_ERROR(source_.ReadConfigs(topics));
   RETURN_IF_ERROR(CheckListed(has_all ? topics : listed));
   RETURN_IF_ERROR(destination_.Inspect(topics));
-  const auto is_opened = [&](const Topic& topic) {
-    return copied_.contains(topic.name) && destination_.IsOpen(topic);
-  };
-  if (!has_all && std::ranges::any_of(topics, is_opened)) return FollowOnce(Pass::kAllTopics);
   if (copied_.empty() && destination_.IsBeingOpened(topics)) {
     return client::ErrorWithHint("a cut-over has opened only some of the topics",
                                  "If it was interrupted, run it again with --cut-over.");
   }
-  // A cut-over can cover some of the topics only.
-  const std::set<std::string> opened_before = opened_;
-  if (has_all) opened_.clear();
-  for (const Topic& topic : topics) {
-    if (is_opened(topic)) opened_.insert(topic.name);
-  }
-  std::erase_if(topics, is_opened);
-  if (AreAllOpen(listed)) {
-    // The source may have got a topic between the listing and the opening.
-    if (opened_ != opened_before) return FollowOnce(Pass::kAllTopics);
-    for (const Topic& topic : topics) {
-      meter_.Warn(fmt::format("topic {} is open, but this run has not copied it", topic.name));
-    }
-    return false;
-  }
-  absl::Status status = CopyRecords(topics);
-  for (const Topic& topic : topics) {
-    if (status.ok() && paused_.contains(topic.name)) status = CheckKeys({topic});
-  }
-  if (status.ok()) return true;
-  // A copy that was opened during this pass differs from the source once producers write to it.
-  RETURN_IF_ERROR(destination_.Inspect(topics));
-  if (std::ranges::any_of(topics, is_opened)) return FollowOnce(Pass::kAllTopics);
-  return status;
+  // A cut-over can cover some of the topics only, and the listing may be older than the cut-over.
+  if (RemoveOpened(topics)) return FollowOnce(Pass::kAllTopics);
+  const auto is_open = [&](const Topic& topic) { return destination_.IsOpen(topic); };
+  if (opened_.empty() || !std::ranges::all_of(topics, is_open)) return CopyFollowed(topics);
+  if (!has_all) return FollowOnce(Pass::kAllTopics);
+  RETURN_IF_ERROR(CheckOpenedElsewhere(topics));
+  return false;
 }
 
 std::chrono::milliseconds Migration::FollowInterval() const {

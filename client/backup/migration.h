@@ -53,11 +53,14 @@ class Migration {
   absl::Status CheckListed(const std::vector<Topic>& listed);
   // The topics whose ends differ from their copies', and the next few of the others.
   absl::StatusOr<std::vector<Topic>> SelectChanged(std::vector<Topic> listed);
-  // Whether a cut-over has opened a copy of this process, and none of `listed` is closed or
-  // missing.
-  bool AreAllOpen(const std::vector<Topic>& listed) const;
-  // Returns false if there is nothing left to follow.
+  // Moves the topics that this process has copied and a cut-over has opened to opened_. Returns
+  // whether one of them was not there yet.
+  bool RemoveOpened(std::vector<Topic>& topics);
+  // Fails if one of these open topics, which this process has not copied, lacks records.
+  absl::Status CheckOpenedElsewhere(const std::vector<Topic>& topics);
+  // Both return false if there is nothing left to follow.
   absl::StatusOr<bool> FollowOnce(Pass pass);
+  absl::StatusOr<bool> CopyFollowed(std::vector<Topic>& topics);
   std::chrono::milliseconds FollowInterval() const;
   // Prepares the copies and returns their ends. Stores the source's offsets in `topics`.
   absl::StatusOr<Positions> FindPositions(std::vector<Topic>& topics);

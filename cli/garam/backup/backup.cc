@@ -320,7 +320,7 @@ absl::StatusOr<int> FollowSource(Session& session, backup::Migration& migration,
     session.invocation().out.flush();
   }));
   session.EndProgress();
-  session.Print("The cut-over has opened all topics.",
+  session.Print("All topics of the source are open in the destination.",
                 {{"state", "finished"}, {"records", meter.progress().records}});
   return 0;
 }

@@ -121,36 +121,70 @@ def test_a_forced_cut_over_of_one_topic_leaves_the_others_following(make_cluster
     assert copies.offsets_of(destination, "first") == (0, 4)
 
 
-@pytest.mark.parametrize("opens_all", [True, False])
-def test_a_follower_waits_briefly_for_a_cut_over_that_opened_a_new_topic_first(make_cluster, follow, opens_all):
-    source, destination = make_cluster(1, SETTINGS).start(), make_cluster(1, SETTINGS).start()
-    source.create_topic("old", 1)
-    follower = follow(copies.command(destination, "migrate", "--from", source.bootstrap()), stderr=subprocess.PIPE)
-    destination.create_topic("new", 1)
-    source.create_topic("new", 1)
-    assert any("topic new already exists" in line for line in follower.stderr)
-    if opens_all:
-        follower.send_signal(signal.SIGSTOP)  # It would give up after a few passes.
-        garam(destination, "config", "unset", "--topic", "old", "garam.restore.id")
-        follower.send_signal(signal.SIGCONT)
-    assert follower.wait(copies.SECONDS) == (0 if opens_all else 1)
-    assert ("topic new is open, but this run has not copied it" in follower.stderr.read()) == opens_all
-
-
-def test_a_follower_copies_a_new_topic_that_the_cut_over_left_out(make_cluster, follow):
+@pytest.fixture
+def paused(make_cluster, follow):
+    """The source, the destination, the follower of the topic `old`, which is stopped, and cut_over(*options)."""
     source, destination = make_cluster(1, SETTINGS).start(), make_cluster(1, SETTINGS).start()
     migrate = ("migrate", "--from", source.bootstrap())
     source.create_topic("old", 1)
-    follower = follow(copies.command(destination, *migrate))
+    follower = follow(copies.command(destination, *migrate), stderr=subprocess.PIPE)
     follower.send_signal(signal.SIGSTOP)
+    return source, destination, follower, lambda *more: garam(destination, *migrate, "--cut-over", "--force", *more)
+
+
+def finish(follower, code):
+    """Lets the follower continue until it exits with `code`. Returns its warnings and errors."""
+    follower.send_signal(signal.SIGCONT)
+    errors = follower.communicate(timeout=copies.SECONDS)[1]
+    assert follower.returncode == code, errors
+    return errors
+
+
+def test_a_follower_waits_briefly_for_a_cut_over_that_opened_a_new_topic_first(paused):
+    source, destination, follower, _ = paused
+    destination.create_topic("new", 1)
+    source.create_topic("new", 1)
+    assert "topic new already exists, and is never overwritten (retrying)" in finish(follower, 1)
+
+
+def test_a_follower_accepts_a_new_topic_that_the_cut_over_copied(paused):
+    source, _, follower, cut_over = paused
+    source.create_topic("new", 1)
+    copies.write_transactions(source, "new")
+    cut_over()
+    assert "topic new is open, but this run has not copied it" in finish(follower, 0)
+
+
+@pytest.mark.parametrize(("partitions", "shorter"), [(1, "new-1"), (2, "new-0")])
+def test_a_follower_fails_if_another_topic_has_the_name_of_a_new_one(paused, partitions, shorter):
+    source, destination, follower, cut_over = paused
+    destination.create_topic("new", partitions)
+    source.create_topic("new", 2)
+    copies.write(source, "new", 4, 2)
+    cut_over("--topic", "old")
+    assert f"{shorter} is missing or shorter in the destination" in finish(follower, 1)
+
+
+def test_a_follower_copies_a_new_topic_that_the_cut_over_left_out(paused):
+    source, destination, follower, cut_over = paused
     source.create_topic("new", 1)
     copies.write(source, "new", 3)
-    garam(destination, *migrate, "--topic", "old", "--cut-over", "--force")
+    cut_over("--topic", "old")
     follower.send_signal(signal.SIGCONT)
     eventually(lambda: "new" in destination.metadata().topics and copies.offsets_of(destination, "new") == (0, 3),
                what="the copy of the new topic")
-    garam(destination, *migrate, "--topic", "new", "--cut-over", "--force")
-    assert follower.wait(copies.SECONDS) == 0
+    garam(source, "topic", "delete", "old")
+    cut_over("--topic", "new")
+    errors = finish(follower, 0)
+    assert "topic new is new, and needs a cut-over" in errors
+    assert "no longer in the source" not in errors
+
+
+def test_a_follower_does_not_wait_for_a_topic_that_the_source_is_restoring(paused):
+    source, _, follower, cut_over = paused
+    garam(source, "topic", "create", "restored", "--config", "garam.restore.id=interrupted")
+    cut_over()
+    assert "skipping topic restored" in finish(follower, 0)
 
 
 def test_the_commands_of_the_manual(make_cluster, tmp_path):
