@@ -115,6 +115,16 @@ bool Migration::RemoveOpened(std::vector<Topic>& topics) {
   return has_new;
 }
 
+bool Migration::HasOpenedAll(const std::vector<Topic>& listed) const {
+  bool has_opened = false;
+  for (const Topic& topic : listed) {
+    if (!copied_.contains(topic.name)) continue;
+    if (!opened_.contains(topic.name)) return false;
+    has_opened = true;
+  }
+  return has_opened;
+}
+
 absl::Status Migration::CheckOpenedElsewhere(const std::vector<Topic>& topics) {
   if (topics.empty()) return absl::OkStatus();
   ASSIGN_OR_RETURN(const Positions ends, ListPositions(source_.client(), topics, client::kLatest,
@@ -124,8 +134,8 @@ absl::Status Migration::CheckOpenedElsewhere(const std::vector<Topic>& topics) {
     return client::ErrorWithHint(
         fmt::format("{} is missing or shorter in the destination, where the topic is already open",
                     shorter->ToString()),
-        "The topic is not a copy, or the source was written to after its cut-over. If you can "
-        "delete it from the destination cluster, copy it with --topic.");
+        "The topic is not a copy, or the source has got records since its cut-over. If no producer "
+        "has written to it in the destination cluster, delete it there and copy it with --topic.");
   }
   for (const Topic& topic : topics) {
     meter_.Warn(fmt::format("topic {} is open, but this run has not copied it", topic.name));
@@ -136,7 +146,8 @@ absl::Status Migration::CheckOpenedElsewhere(const std::vector<Topic>& topics) {
 absl::StatusOr<bool> Migration::CopyFollowed(std::vector<Topic>& topics) {
   for (const Topic& topic : topics) {
     if (opened_.empty() || copied_.contains(topic.name) || destination_.IsOpen(topic)) continue;
-    meter_.Warn(fmt::format("topic {} is new, and needs a cut-over with --topic", topic.name));
+    meter_.Warn(
+        fmt::format("topic {} was not part of the cut-over; cut it over with --topic", topic.name));
   }
   absl::Status status = CopyRecords(topics);
   for (const Topic& topic : topics) {
@@ -159,14 +170,21 @@ absl::StatusOr<bool> Migration::FollowOnce(Pass pass) {
   RETURN_IF_ERROR(source_.ReadConfigs(topics));
   RETURN_IF_ERROR(CheckListed(has_all ? topics : listed));
   RETURN_IF_ERROR(destination_.Inspect(topics));
-  if (copied_.empty() && destination_.IsBeingOpened(topics)) {
+  const bool is_being_opened = destination_.IsBeingOpened(topics);
+  if (copied_.empty() && is_being_opened) {
     return client::ErrorWithHint("a cut-over has opened only some of the topics",
                                  "If it was interrupted, run it again with --cut-over.");
   }
   // A cut-over can cover some of the topics only, and the listing may be older than the cut-over.
   if (RemoveOpened(topics)) return FollowOnce(Pass::kAllTopics);
-  const auto is_open = [&](const Topic& topic) { return destination_.IsOpen(topic); };
-  if (opened_.empty() || !std::ranges::all_of(topics, is_open)) return CopyFollowed(topics);
+  if (!HasOpenedAll(listed) || !std::ranges::all_of(topics, [&](const Topic& topic) {
+        return destination_.IsOpen(topic);
+      })) {
+    // The cut-over has copied the new topics, and opens them next.
+    if (is_being_opened)
+      std::erase_if(topics, [&](const Topic& topic) { return !copied_.contains(topic.name); });
+    return CopyFollowed(topics);
+  }
   if (!has_all) return FollowOnce(Pass::kAllTopics);
   RETURN_IF_ERROR(CheckOpenedElsewhere(topics));
   return false;

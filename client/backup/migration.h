@@ -41,7 +41,7 @@ class Migration {
 
   // Copies new records, partitions, topics and configurations until another process has opened all
   // topics. Calls `caught_up` after the first complete pass. From then on, it waits for a cluster
-  // that is unavailable.
+  // that is unavailable. Fails if a topic that it has not copied is open but incomplete.
   absl::Status Follow(absl::FunctionRef<void()> caught_up);
 
   // Copies the last records and the groups' offsets, opens the topics and returns them.
@@ -56,6 +56,8 @@ class Migration {
   // Moves the topics that this process has copied and a cut-over has opened to opened_. Returns
   // whether one of them was not there yet.
   bool RemoveOpened(std::vector<Topic>& topics);
+  // Whether this process has copied some of `listed`, and a cut-over has opened all of those.
+  bool HasOpenedAll(const std::vector<Topic>& listed) const;
   // Fails if one of these open topics, which this process has not copied, lacks records.
   absl::Status CheckOpenedElsewhere(const std::vector<Topic>& topics);
   // Both return false if there is nothing left to follow.

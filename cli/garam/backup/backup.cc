@@ -320,7 +320,7 @@ absl::StatusOr<int> FollowSource(Session& session, backup::Migration& migration,
     session.invocation().out.flush();
   }));
   session.EndProgress();
-  session.Print("All topics of the source are open in the destination.",
+  session.Print("The cut-over has opened all topics.",
                 {{"state", "finished"}, {"records", meter.progress().records}});
   return 0;
 }

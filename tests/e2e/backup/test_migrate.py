@@ -1,4 +1,5 @@
 """garam migrate, from Garam and from Apache Kafka."""
+import os
 import select
 import signal
 import subprocess
@@ -176,8 +177,36 @@ def test_a_follower_copies_a_new_topic_that_the_cut_over_left_out(paused):
     garam(source, "topic", "delete", "old")
     cut_over("--topic", "new")
     errors = finish(follower, 0)
-    assert "topic new is new, and needs a cut-over" in errors
+    assert "topic new was not part of the cut-over" in errors
     assert "no longer in the source" not in errors
+
+
+def test_a_follower_continues_while_the_source_lists_no_topic(paused):
+    source, destination, follower, cut_over = paused
+    follower.send_signal(signal.SIGCONT)
+
+    def await_copy(topic):
+        source.create_topic(topic, 1)
+        copies.write(source, topic, 1)
+        eventually(lambda: topic in destination.metadata().topics and copies.offsets_of(destination, topic) == (0, 1),
+                   what=f"the copy of {topic}")
+
+    await_copy("closed")
+    cut_over("--topic", "old")
+    await_copy("later")  # The follower has now seen the open topic.
+    follower.send_signal(signal.SIGSTOP)
+    for topic in "old", "closed", "later":
+        garam(source, "topic", "delete", topic)
+    follower.send_signal(signal.SIGCONT)
+    os.set_blocking(follower.stderr.fileno(), False)
+    warnings = bytearray()
+
+    def has_warned():
+        warnings.extend(follower.stderr.buffer.read() or b"")
+        return b"topic later is no longer in the source" in warnings
+
+    eventually(has_warned)
+    await_copy("last")
 
 
 def test_a_follower_does_not_wait_for_a_topic_that_the_source_is_restoring(paused):
