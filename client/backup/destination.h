@@ -53,6 +53,7 @@ class Destination {
 
   // Looks up `topics` in the cluster. The other methods take these topics, or some of them.
   absl::Status Inspect(const std::vector<Topic>& topics);
+  bool Has(const Topic& topic) const { return existing_.contains(topic.name); }
   // Whether the topic exists and accepts producers.
   bool IsOpen(const Topic& topic) const;
   // The names of those of `topics` that are open, separated by commas.

@@ -86,7 +86,9 @@ absl::Status Migration::CheckKeys(const std::vector<Topic>& topics) {
 
 absl::StatusOr<std::vector<Topic>> Migration::SelectChanged(std::vector<Topic> listed) {
   if (listed.size() <= kRefreshedTopics) return listed;
-  std::erase_if(listed, [&](const Topic& topic) { return opened_.contains(topic.name); });
+  std::erase_if(listed, [&](const Topic& topic) {
+    return opened_.contains(topic.name) && opened_.at(topic.name) == topic.id;
+  });
   ASSIGN_OR_RETURN(const Positions ends, ListPositions(source_.client(), listed, client::kLatest,
                                                        client::Isolation::kReadCommitted));
   const size_t first = next_refreshed_ < listed.size() ? next_refreshed_ : 0;
@@ -106,7 +108,12 @@ bool Migration::RemoveOpened(std::vector<Topic>& topics) {
   bool has_new = false;
   for (Topic& topic : std::exchange(topics, {})) {
     if (copied_.contains(topic.name) && destination_.IsOpen(topic)) {
-      has_new |= opened_.insert(topic.name).second;
+      const auto [opened, is_new] = opened_.emplace(topic.name, topic.id);
+      has_new |= is_new;
+      if (opened->second == topic.id) continue;
+      meter_.Warn(fmt::format(
+          "topic {} was created again in the source after its cut-over, and is not copied",
+          topic.name));
     } else {
       opened_.erase(topic.name);
       topics.push_back(std::move(topic));
@@ -134,8 +141,8 @@ absl::Status Migration::CheckOpenedElsewhere(const std::vector<Topic>& topics) {
     return client::ErrorWithHint(
         fmt::format("{} is missing or shorter in the destination, where the topic is already open",
                     shorter->ToString()),
-        "The topic is not a copy, or the source has got records since its cut-over. If no producer "
-        "has written to it in the destination cluster, delete it there and copy it with --topic.");
+        "The topic is not a copy, or the source has received records since its cut-over. If no "
+        "producer has written to the open topic, delete it and copy it with --topic.");
   }
   for (const Topic& topic : topics) {
     meter_.Warn(fmt::format("topic {} is open, but this run has not copied it", topic.name));
@@ -177,17 +184,17 @@ absl::StatusOr<bool> Migration::FollowOnce(Pass pass) {
   }
   // A cut-over can cover some of the topics only, and the listing may be older than the cut-over.
   if (RemoveOpened(topics)) return FollowOnce(Pass::kAllTopics);
-  if (!HasOpenedAll(listed) || !std::ranges::all_of(topics, [&](const Topic& topic) {
-        return destination_.IsOpen(topic);
-      })) {
-    // The cut-over has copied the new topics, and opens them next.
-    if (is_being_opened)
-      std::erase_if(topics, [&](const Topic& topic) { return !copied_.contains(topic.name); });
-    return CopyFollowed(topics);
+  const auto is_open = [&](const Topic& topic) { return destination_.IsOpen(topic); };
+  if (HasOpenedAll(listed) && std::ranges::all_of(topics, is_open)) {
+    if (!has_all) return FollowOnce(Pass::kAllTopics);
+    RETURN_IF_ERROR(CheckOpenedElsewhere(topics));
+    return false;
   }
-  if (!has_all) return FollowOnce(Pass::kAllTopics);
-  RETURN_IF_ERROR(CheckOpenedElsewhere(topics));
-  return false;
+  // The new topics that a running cut-over has copied are left to it.
+  std::erase_if(topics, [&](const Topic& topic) {
+    return is_being_opened && !copied_.contains(topic.name) && destination_.Has(topic);
+  });
+  return CopyFollowed(topics);
 }
 
 std::chrono::milliseconds Migration::FollowInterval() const {

@@ -83,7 +83,8 @@ class Migration {
   // How far this process has copied each topic. The destination's log ends decide where to
   // continue, and these positions add the source's leader epochs.
   std::map<std::string, std::vector<Position>> copied_;
-  std::set<std::string> opened_;  // The topics of copied_ that a cut-over has opened.
+  // The topics of copied_ that a cut-over has opened, with the ids that they had in the source.
+  std::map<std::string, Uuid> opened_;
   // The topics that were compacted while no process followed them, until their keys are checked.
   std::set<std::string> paused_;
   size_t next_refreshed_ = 0;  // The index at which SelectChanged continues.

@@ -331,5 +331,9 @@ def test_a_migration_of_many_topics_notices_every_kind_of_change(make_cluster, d
         source.create_topic("new", 1)
         eventually(lambda: copies.offsets_of(destination, "t58") == (0, 1) and "new" in destination.metadata().topics)
         eventually(lambda: "retention.ms" in copies.own_configs(destination, "t59"), pause=0.2)
-        cut_over(source, destination, "--topic", "new|t0[1-9]|t[1-5].")
+        for cluster in source, destination:
+            garam(cluster, "topic", "delete", "t00")
+        source.create_topic("t00", 1)
+        eventually(lambda: "t00" in destination.metadata().topics, what="the copy of the topic that was created again")
+        cut_over(source, destination, "--topic", "new|t[0-5].")
         assert follower.wait(SECONDS) == 0
