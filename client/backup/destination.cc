@@ -122,6 +122,11 @@ bool Destination::IsBeingOpened(const std::vector<Topic>& topics) const {
          std::ranges::any_of(topics, [&](const Topic& t) { return IsOpen(t); });
 }
 
+bool Destination::HasMarkOfAnyRun(const std::vector<Topic>& topics) const {
+  return std::ranges::any_of(
+      topics, [&](const Topic& t) { return OwnId(t).find(kOpeningMark) != std::string::npos; });
+}
+
 SourceChange Destination::ChangeSinceOpening(const std::vector<Topic>& topics,
                                              std::string_view source_state) const {
   const auto is_marked_with = [&](std::string_view state) {

@@ -60,6 +60,8 @@ class Destination {
   std::string ListOpen(const std::vector<Topic>& topics) const;
   // Whether an earlier run has copied everything and has opened only some of the topics.
   bool IsBeingOpened(const std::vector<Topic>& topics) const;
+  // Whether a run with any selection has begun to open one of the topics, and has not finished.
+  bool HasMarkOfAnyRun(const std::vector<Topic>& topics) const;
   // Compares `source_state` with that of the earlier run, if IsBeingOpened.
   SourceChange ChangeSinceOpening(const std::vector<Topic>& topics,
                                   std::string_view source_state) const;

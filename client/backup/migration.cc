@@ -177,8 +177,7 @@ absl::StatusOr<bool> Migration::FollowOnce(Pass pass) {
   RETURN_IF_ERROR(source_.ReadConfigs(topics));
   RETURN_IF_ERROR(CheckListed(has_all ? topics : listed));
   RETURN_IF_ERROR(destination_.Inspect(topics));
-  const bool is_being_opened = destination_.IsBeingOpened(topics);
-  if (copied_.empty() && is_being_opened) {
+  if (copied_.empty() && destination_.IsBeingOpened(topics)) {
     return client::ErrorWithHint("a cut-over has opened only some of the topics",
                                  "If it was interrupted, run it again with --cut-over.");
   }
@@ -191,9 +190,11 @@ absl::StatusOr<bool> Migration::FollowOnce(Pass pass) {
     return false;
   }
   // The new topics that a running cut-over has copied are left to it.
-  std::erase_if(topics, [&](const Topic& topic) {
-    return is_being_opened && !copied_.contains(topic.name) && destination_.Has(topic);
-  });
+  if (!copied_.empty() && destination_.HasMarkOfAnyRun(topics)) {
+    std::erase_if(topics, [&](const Topic& topic) {
+      return !copied_.contains(topic.name) && destination_.Has(topic);
+    });
+  }
   return CopyFollowed(topics);
 }
 
@@ -215,7 +216,11 @@ absl::Status Migration::Follow(absl::FunctionRef<void()> caught_up) {
     const kafka::ErrorCode code = client::CodeOf(continues.status());
     const bool already_exists = has_caught_up && absl::IsAlreadyExists(continues.status());
     violations = already_exists || code == kafka::ErrorCode::kPolicyViolation ? violations + 1 : 0;
-    if (violations > kViolationsMax) return continues.status();
+    if (violations > kViolationsMax) {
+      if (!already_exists) return continues.status();
+      return client::WithHint(continues.status(),
+                              "Run the command again, and leave out the open topics with --topic.");
+    }
     if (continues.ok()) {
       if (!*continues) return absl::OkStatus();
       if (!std::exchange(has_caught_up, true)) caught_up();

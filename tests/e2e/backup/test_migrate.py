@@ -145,7 +145,22 @@ def test_a_follower_waits_briefly_for_a_cut_over_that_opened_a_new_topic_first(p
     source, destination, follower, _ = paused
     destination.create_topic("new", 1)
     source.create_topic("new", 1)
-    assert "topic new already exists, and is never overwritten (retrying)" in finish(follower, 1)
+    errors = finish(follower, 1)
+    assert "topic new already exists, and is never overwritten (retrying)" in errors
+    assert "leave out the open topics" in errors
+
+
+def test_a_follower_continues_while_a_cut_over_opens_new_topics(paused, follow):
+    source, destination, follower, _ = paused
+    for topic in "opened", "marked":
+        source.create_topic(topic, 1)
+    follow(copies.command(destination, "migrate", "--from", source.bootstrap())).kill()
+    marked = copies.own_configs(destination, "marked")["garam.restore.id"] + ",opening=12345678"
+    garam(destination, "config", "set", "--topic", "marked", f"garam.restore.id={marked}")
+    garam(destination, "config", "unset", "--topic", "opened", "garam.restore.id")
+    source.create_topic("late", 1)
+    follower.send_signal(signal.SIGCONT)
+    eventually(lambda: "late" in destination.metadata().topics, what="the copy of the late topic")
 
 
 def test_a_follower_accepts_a_new_topic_that_the_cut_over_copied(paused):
