@@ -200,6 +200,8 @@ def test_a_deleted_topic_frees_the_disk_after_its_delay_also_across_a_restart(th
     topic = "deleted"
     three.create_topic(topic, 1, configs={"file.delete.delay.ms": "2000"})
     write(three, topic, 10)
+    # A majority has acknowledged the records, and the third replica may still lack some.
+    eventually(lambda: all(bytes_on_disk(broker, topic) > 9 * len(VALUE) for broker in three.running()))
     away = three[three.leader(topic).node % 3 + 1]
     with three.running()[0].connect() as connection:
         assert connection.delete_topic(topic) == wire.NONE
