@@ -25,6 +25,10 @@ constexpr size_t kRefreshedTopics = 50;
 // already exists if the cut-over has copied it first. A later pass sees that the topics are open.
 constexpr int kViolationsMax = 5;
 
+void WarnOfUncopied(Meter& meter, const Topic& topic) {
+  meter.Warn(fmt::format("topic {} is open, but this run has not copied it", topic.name));
+}
+
 }  // namespace
 
 absl::Status Migration::CheckListed(const std::vector<Topic>& listed) {
@@ -144,15 +148,13 @@ absl::Status Migration::CheckOpenedElsewhere(const std::vector<Topic>& topics) {
         "The topic is not a copy, or the source has received records since its cut-over. If no "
         "producer has written to the open topic, delete it and copy it with --topic.");
   }
-  for (const Topic& topic : topics) {
-    meter_.Warn(fmt::format("topic {} is open, but this run has not copied it", topic.name));
-  }
+  for (const Topic& topic : topics) WarnOfUncopied(meter_, topic);
   return absl::OkStatus();
 }
 
 absl::StatusOr<bool> Migration::CopyFollowed(std::vector<Topic>& topics) {
   for (const Topic& topic : topics) {
-    if (opened_.empty() || copied_.contains(topic.name) || destination_.IsOpen(topic)) continue;
+    if (opened_.empty() || copied_.contains(topic.name) || destination_.Has(topic)) continue;
     meter_.Warn(
         fmt::format("topic {} was not part of the cut-over; cut it over with --topic", topic.name));
   }
@@ -189,11 +191,12 @@ absl::StatusOr<bool> Migration::FollowOnce(Pass pass) {
     RETURN_IF_ERROR(CheckOpenedElsewhere(topics));
     return false;
   }
-  // The new topics that a running cut-over has copied are left to it.
+  // A cut-over may have copied the open topics. They are checked when it has finished.
   if (!copied_.empty() && destination_.HasMarkOfAnyRun(topics)) {
-    std::erase_if(topics, [&](const Topic& topic) {
-      return !copied_.contains(topic.name) && destination_.Has(topic);
-    });
+    for (const Topic& topic : topics) {
+      if (is_open(topic)) WarnOfUncopied(meter_, topic);
+    }
+    std::erase_if(topics, is_open);
   }
   return CopyFollowed(topics);
 }
@@ -219,7 +222,8 @@ absl::Status Migration::Follow(absl::FunctionRef<void()> caught_up) {
     if (violations > kViolationsMax) {
       if (!already_exists) return continues.status();
       return client::WithHint(continues.status(),
-                              "Run the command again, and leave out the open topics with --topic.");
+                              "If the topic is not a copy, delete it. Then run the command again, "
+                              "and leave out the open topics with --topic.");
     }
     if (continues.ok()) {
       if (!*continues) return absl::OkStatus();

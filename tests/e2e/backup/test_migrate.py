@@ -151,16 +151,21 @@ def test_a_follower_waits_briefly_for_a_cut_over_that_opened_a_new_topic_first(p
 
 
 def test_a_follower_continues_while_a_cut_over_opens_new_topics(paused, follow):
-    source, destination, follower, _ = paused
+    source, destination, follower, cut_over = paused
     for topic in "opened", "marked":
         source.create_topic(topic, 1)
-    follow(copies.command(destination, "migrate", "--from", source.bootstrap())).kill()
+    other = follow(copies.command(destination, "migrate", "--from", source.bootstrap()))
+    other.kill()
+    other.wait()
     marked = copies.own_configs(destination, "marked")["garam.restore.id"] + ",opening=12345678"
     garam(destination, "config", "set", "--topic", "marked", f"garam.restore.id={marked}")
     garam(destination, "config", "unset", "--topic", "opened", "garam.restore.id")
-    source.create_topic("late", 1)
+    copies.write(source, "marked", 2)
     follower.send_signal(signal.SIGCONT)
-    eventually(lambda: "late" in destination.metadata().topics, what="the copy of the late topic")
+    eventually(lambda: copies.offsets_of(destination, "marked") == (0, 2), what="the new records")
+    cut_over("--topic", "old")
+    garam(destination, "config", "unset", "--topic", "marked", "garam.restore.id")
+    assert "topic opened is open, but this run has not copied it" in finish(follower, 0)
 
 
 def test_a_follower_accepts_a_new_topic_that_the_cut_over_copied(paused):

@@ -178,11 +178,13 @@ def test_the_first_response_of_a_restarted_broker_has_a_topic_that_was_created_m
         with three[3].connect() as connection:
             return connection.metadata([topic])
 
+    errors = []
     for topic in ("first", "second", "third"):
         three[3].kill()
         two_replicas.create(three, topic, [1, 2])
         begin = time.monotonic()
         three[3].start()
-        error = eventually(functools.partial(metadata_of, topic), pause=0.001).topics[topic].error
+        errors.append(eventually(functools.partial(metadata_of, topic), pause=0.001).topics[topic].error)
         # Requests wait for 2 s after the start, and a broker on a busy machine can need more to catch up.
-        assert error == 0 or time.monotonic() - begin >= 2
+        assert errors[-1] == 0 or time.monotonic() - begin >= 2
+    assert 0 in errors
