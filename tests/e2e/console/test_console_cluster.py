@@ -123,10 +123,11 @@ def test_one_broker_is_left(three, page):
     three[2].kill()
     expect(tiles(page, "orders", 1, "read_only")).to_have_count(3)
     expect(page.get_by_text("No controller")).to_be_visible()
-    await_partitions(story(page, "Broker 2 went down"), 3, "became read-only on broker 1")
-    # On a busy machine, a broker can also stop responding for a moment.
-    killed = page.locator(".story.down h3", has_text=re.compile("went down|중단"))
-    browser.screenshots(page, "cluster-one-left", lambda _: expect(killed).to_have_count(2))
+    # On a busy machine, broker 1 can miss the heartbeats before it notices the closed connection.
+    second = story(page, re.compile("2 (went down|stopped responding|중단|응답 없음)"))
+    await_partitions(second, 3, "became read-only on broker 1")
+    both = second.or_(story(page, re.compile("3 (went down|중단)")))
+    browser.screenshots(page, "cluster-one-left", lambda _: expect(both).to_have_count(2))
     api = Api(three[1])
     assert [broker["id"] for broker in api.get("/cluster/disks")["brokers"]] == [1]
     assert api.error("GET", "/cluster/brokers/2/configs").status == 404
