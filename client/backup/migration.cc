@@ -186,8 +186,9 @@ absl::StatusOr<bool> Migration::FollowOnce(Pass pass) {
   // A cut-over can cover some of the topics only, and the listing may be older than the cut-over.
   if (RemoveOpened(topics)) return FollowOnce(Pass::kAllTopics);
   const auto is_open = [&](const Topic& topic) { return destination_.IsOpen(topic); };
+  if (!has_all && (HasOpenedAll(listed) || std::ranges::any_of(topics, is_open)))
+    return FollowOnce(Pass::kAllTopics);
   if (HasOpenedAll(listed) && std::ranges::all_of(topics, is_open)) {
-    if (!has_all) return FollowOnce(Pass::kAllTopics);
     RETURN_IF_ERROR(CheckOpenedElsewhere(topics));
     return false;
   }
@@ -222,8 +223,9 @@ absl::Status Migration::Follow(absl::FunctionRef<void()> caught_up) {
     if (violations > kViolationsMax) {
       if (!already_exists) return continues.status();
       return client::WithHint(continues.status(),
-                              "If the topic is not a copy, delete it. Then run the command again, "
-                              "and leave out the open topics with --topic.");
+                              "Run the command again, and leave out the open topics with --topic. "
+                              "If the topic is not a copy and no producer has written to it, "
+                              "delete it from the destination cluster instead.");
     }
     if (continues.ok()) {
       if (!*continues) return absl::OkStatus();

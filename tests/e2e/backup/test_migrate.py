@@ -1,5 +1,4 @@
 """garam migrate, from Garam and from Apache Kafka."""
-import os
 import select
 import signal
 import subprocess
@@ -133,6 +132,17 @@ def paused(make_cluster, follow):
     return source, destination, follower, lambda *more: garam(destination, *migrate, "--cut-over", "--force", *more)
 
 
+def await_warning(follower, text):
+    warnings = bytearray()
+
+    def has_warned():
+        if select.select([follower.stderr], [], [], 0)[0]:
+            warnings.extend(follower.stderr.buffer.read1())
+        return text.encode() in warnings
+
+    eventually(has_warned, what=text)
+
+
 def finish(follower, code):
     """Lets the follower continue until it exits with `code`. Returns its warnings and errors."""
     follower.send_signal(signal.SIGCONT)
@@ -163,9 +173,10 @@ def test_a_follower_continues_while_a_cut_over_opens_new_topics(paused, follow):
     copies.write(source, "marked", 2)
     follower.send_signal(signal.SIGCONT)
     eventually(lambda: copies.offsets_of(destination, "marked") == (0, 2), what="the new records")
+    await_warning(follower, "topic opened is open, but this run has not copied it")
     cut_over("--topic", "old")
     garam(destination, "config", "unset", "--topic", "marked", "garam.restore.id")
-    assert "topic opened is open, but this run has not copied it" in finish(follower, 0)
+    finish(follower, 0)
 
 
 def test_a_follower_accepts_a_new_topic_that_the_cut_over_copied(paused):
@@ -218,14 +229,7 @@ def test_a_follower_continues_while_the_source_lists_no_topic(paused):
     for topic in "old", "closed", "later":
         garam(source, "topic", "delete", topic)
     follower.send_signal(signal.SIGCONT)
-    os.set_blocking(follower.stderr.fileno(), False)
-    warnings = bytearray()
-
-    def has_warned():
-        warnings.extend(follower.stderr.buffer.read() or b"")
-        return b"topic later is no longer in the source" in warnings
-
-    eventually(has_warned)
+    await_warning(follower, "topic later is no longer in the source")
     await_copy("last")
 
 
