@@ -48,8 +48,10 @@ function brokerStories(events) {
     const continues = (story) => story?.type === type && degradationOf(story.first) === degradationOf(event) &&
       event.time_ms - story.first.time_ms < SAME_CHANGE_MS;
     const [story, own] = [latest.get(broker), latest.get(reporter)];
-    // A broker that has just started connects to the others, which is no news about them.
-    const isNewcomer = own?.first.kind === "started" && continues(own);
+    // A broker that has just started connects to the others, which is no news about them unless it has seen them fail.
+    const hasSeenFailure = story?.type === "down" &&
+      story.events.some((each) => each.reporter === reporter && each.time_ms >= (own?.first.time_ms ?? 0));
+    const isNewcomer = own?.first.kind === "started" && continues(own) && !hasSeenFailure;
     if (kind === "broker_up" && isNewcomer && !(story && continues(story) && own.first.time_ms - story.first.time_ms < SAME_STORY_MS)) continue;
     if (story && continues(story) && !(kind === "started" && story.events.some((each) => each.kind === kind))) {
       story.events.push(event);

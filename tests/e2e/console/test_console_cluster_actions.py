@@ -153,7 +153,10 @@ def test_configuration_and_stories(healthy, page):
             (9000, 3, "leader_elected", "transfer", 1), (200_000, 1, "left_isr", "behind", 3),
             # The disk of broker 2 hangs, and then its process ends.
             (300_000, 2, "broker_down", "hung_disk", 2), (300_010, 1, "leader_elected", "transfer", 2),
-            (305_000, 1, "broker_down", "disconnected", 2)]
+            (305_000, 1, "broker_down", "disconnected", 2),
+            # Soon after broker 1 starts, broker 3 is silent for a moment, and then its process ends.
+            (400_000, 1, "started", "", None), (401_000, 1, "broker_down", "silent", 3),
+            (401_200, 1, "broker_up", "connected", 3), (404_000, 1, "broker_down", "disconnected", 3)]
     events = [{"key": str(time), "time_ms": time, "reporter": reporter, "kind": kind, "cause": cause}
               | ({"broker": broker} if broker else {}) for time, reporter, kind, cause, broker in rows]
     stories = page.evaluate("""async (events) => {
@@ -161,6 +164,7 @@ def test_configuration_and_stories(healthy, page):
         const times = (step) => step.map((event) => event.time_ms);
         return storiesOf(events).map((story) => [story.type, story.subject, stepsOf(story).map(times)]);
     }""", events)
-    assert stories == [["down", 2, [[305_000]]], ["down", 2, [[300_000], [300_010]]],
+    assert stories == [["down", 3, [[404_000]]], ["up", 3, [[401_200]]], ["down", 3, [[401_000]]],
+                       ["up", 1, [[400_000]]], ["down", 2, [[305_000]]], ["down", 2, [[300_000], [300_010]]],
                        ["replicas", "", [[200_000]]], ["up", 3, [[5000], [5011], [5100], [9000]]],
                        ["down", 3, [[0], [200, 201]]], ["up", 1, [[-4000]]]]
