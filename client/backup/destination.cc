@@ -156,8 +156,10 @@ absl::Status Destination::CheckOwned(const Topic& topic) const {
     return client::WithHint(
         absl::AlreadyExistsError(
             fmt::format("topic {} already exists, and is never overwritten", topic.name)),
-        "If an earlier run has finished, nothing is left to do. Otherwise delete the topic, or "
-        "leave it out with --topic. A restore can also use --rename.");
+        "If an earlier run has copied this topic, nothing is left to do for it. Run the command "
+        "again, and leave out the open topics with --topic. If the topic is not a copy and no "
+        "producer has written to it, you can delete it from the destination cluster first. A "
+        "restore can also use --rename.");
   }
   const std::string id = RestoreIdIn(existing_.at(topic.name).own);
   if (id.starts_with(topic.id.ToString()) &&

@@ -220,13 +220,7 @@ absl::Status Migration::Follow(absl::FunctionRef<void()> caught_up) {
     const kafka::ErrorCode code = client::CodeOf(continues.status());
     const bool already_exists = has_caught_up && absl::IsAlreadyExists(continues.status());
     violations = already_exists || code == kafka::ErrorCode::kPolicyViolation ? violations + 1 : 0;
-    if (violations > kViolationsMax) {
-      if (!already_exists) return continues.status();
-      return client::WithHint(continues.status(),
-                              "Run the command again, and leave out the open topics with --topic. "
-                              "If the topic is not a copy and no producer has written to it, "
-                              "delete it from the destination cluster instead.");
-    }
+    if (violations > kViolationsMax) return continues.status();
     if (continues.ok()) {
       if (!*continues) return absl::OkStatus();
       if (!std::exchange(has_caught_up, true)) caught_up();

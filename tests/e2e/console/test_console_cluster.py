@@ -124,7 +124,7 @@ def test_one_broker_is_left(three, page):
     expect(tiles(page, "orders", 1, "read_only")).to_have_count(3)
     expect(page.get_by_text("No controller")).to_be_visible()
     # On a busy machine, broker 1 can miss the heartbeats before it notices the closed connection.
-    second = story(page, re.compile("2 (went down|stopped responding|중단|응답 없음)"))
+    second = story(page, re.compile("(Broker|브로커) 2 (went down|stopped responding|중단|응답 없음)"))
     await_partitions(second, 3, "became read-only on broker 1")
     both = second.or_(story(page, re.compile("3 (went down|중단)")))
     browser.screenshots(page, "cluster-one-left", lambda _: expect(both).to_have_count(2))
