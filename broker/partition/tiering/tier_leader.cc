@@ -124,7 +124,9 @@ std::vector<storage::SegmentInfo> TierLeader::RemoteOnly(
 // Without a listing, the retention can delete the remote segments only together.
 void TierLeader::ApplyRetention() {
   if (mode() != Mode::kOn) return writer_.ApplyRetention({});
-  const bool knows_oldest = oldest_ && listed_start_ == state_->start;
+  // Objects that were missing from the listing may have been uploaded again.
+  const bool knows_oldest =
+      oldest_ && listed_start_ == state_->start && oldest_->base <= state_->start;
   const std::vector<storage::SegmentInfo> remote =
       RemoteOnly(knows_oldest ? std::span(&*oldest_, 1) : std::span<storage::RemoteSegment>());
   writer_.ApplyRetention(remote);
