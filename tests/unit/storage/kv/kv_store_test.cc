@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <cerrno>
+#include <chrono>
 #include <filesystem>
 #include <fstream>
 #include <functional>
@@ -134,6 +135,16 @@ TEST(RocksKvStoreTest, CreatingAStoreLogsNoError) {
   EXPECT_THAT(logged, testing::Not(testing::HasSubstr("[ERROR]")));
 }
 
+uintmax_t JournalBytesIn(const std::string& directory) {
+  uintmax_t total = 0;
+  for (const auto& file : std::filesystem::directory_iterator(directory)) {
+    std::error_code deleted;
+    const uintmax_t bytes = file.file_size(deleted);
+    if (!deleted && file.path().extension() == ".log") total += bytes;
+  }
+  return total;
+}
+
 TEST(RocksKvStoreTest, ARarelyWrittenFamilyDoesNotKeepOldJournals) {
   const TemporaryFolder directory;
   const auto kv = OpenRocksKvStore(directory.path() + "/kv");
@@ -143,13 +154,14 @@ TEST(RocksKvStoreTest, ARarelyWrittenFamilyDoesNotKeepOldJournals) {
     batch.Put(i == 0 ? KvFamily::kHardState : KvFamily::kPartition, "key", std::string(1000, 'v'));
     ASSERT_TRUE((*kv)->Write(batch, /*sync=*/false).ok());
   }
-  uintmax_t journal_bytes = 0;
-  for (const auto& file : std::filesystem::directory_iterator(directory.path() + "/kv")) {
-    std::error_code deleted;
-    const uintmax_t bytes = file.file_size(deleted);
-    if (!deleted && file.path().extension() == ".log") journal_bytes += bytes;
+  // RocksDB flushes in the background, and only a write starts the next flush.
+  KvBatch small;
+  small.Put(KvFamily::kPartition, "key", "");
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(30);
+  while (JournalBytesIn(directory.path() + "/kv") >= 8U << 20) {
+    ASSERT_TRUE(std::chrono::steady_clock::now() < deadline) << "the old journals remain";
+    ASSERT_TRUE((*kv)->Write(small, /*sync=*/true).ok());
   }
-  EXPECT_LT(journal_bytes, 8U << 20);
 }
 
 TEST(RocksKvStoreTest, ItGoesOnWhenThereAreDescriptorsAgain) {
