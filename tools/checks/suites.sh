@@ -37,6 +37,12 @@ select_tests() { python tools/checks/select_tests.py "$@"; }
 TREE="$(git rev-parse 'HEAD^{tree}' 2>/dev/null)" || TREE=0
 SEED="${GARAM_SEED:-$((16#${TREE:0:8} + 1))}"
 
+# failed_assertions PRESET: the assertions and tests that failed in ctest's last run.
+failed_assertions() {
+  awk '/: Failure$/ { left = 4 } /^\[  FAILED  \] .* ms\)$/ { left = 1 } left-- > 0' \
+    "build/$1/Testing/Temporary/LastTest.log"
+}
+
 # unit_tests PRESET LABELS: builds and runs the programs with one of the LABELS, such as "unit|tools".
 unit_tests() {
   local ctest=(ctest --test-dir "build/$1" --output-on-failure) failed="build/$1/Testing/Temporary/LastTestsFailed.log"
@@ -45,6 +51,8 @@ unit_tests() {
   compile "$1" "${labels[@]/%/_tests}"
   rm -f "$failed"
   "${ctest[@]}" --no-tests=error -j "$(nproc)" -L "$2" && return
+  # CI shows only the end of the output, and a program can print thousands of lines.
+  failed_assertions "$1"
   repeat_with "${ctest[*]} -R '^($(cut -d: -f2 "$failed" | paste -sd'|'))\$'"
   return 1
 }
