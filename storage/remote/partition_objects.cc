@@ -21,7 +21,7 @@ bool BelongsTo(const RemoteSegment& segment, const TierState& state) {
 }
 
 // Segments overlap if they were compacted, because each replica merges them differently.
-const RemoteSegment* FindSegment(const std::vector<RemoteSegment>& segments, Offset offset) {
+const RemoteSegment* FindSegment(std::span<const RemoteSegment> segments, Offset offset) {
   const auto found =
       std::find_if(std::ranges::upper_bound(segments, offset, {}, &RemoteSegment::end),
                    segments.end(), [offset](const auto& one) { return one.base <= offset; });
@@ -30,7 +30,7 @@ const RemoteSegment* FindSegment(const std::vector<RemoteSegment>& segments, Off
 
 absl::Status PartitionObjects::ForEachSegment(Offset offset, size_t page_keys, Visit visit) const {
   std::string after = prefix_ + NameAfter(offset);
-  for (;;) {
+  for (;; page_keys = ObjectStore::kPageKeysMax) {
     ASSIGN_OR_RETURN(const ObjectPage page, store_.List(prefix_, after, page_keys));
     for (const ObjectInfo& object : page.objects) {
       const std::optional<RemoteSegment> segment =

@@ -7,6 +7,7 @@
 
 #include <cstddef>
 #include <optional>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -28,7 +29,7 @@ bool IsOfHistory(const RemoteSegment& segment, const TermRows& epochs);
 bool BelongsTo(const RemoteSegment& segment, const TierState& state);
 
 // The first of `segments` that has `offset`, or null. They are in the order of their names.
-const RemoteSegment* FindSegment(const std::vector<RemoteSegment>& segments, Offset offset);
+const RemoteSegment* FindSegment(std::span<const RemoteSegment> segments, Offset offset);
 
 class PartitionObjects {
  public:
@@ -36,7 +37,8 @@ class PartitionObjects {
       : store_(store), prefix_(std::move(prefix)) {}
 
   // Visits the segments that end above `offset`, with the sizes of their objects, until `visit`
-  // returns false. It has `is_page_end` for the last object of each request.
+  // returns false. It has `is_page_end` for the last object of each request. Only the first
+  // request is limited to `page_keys`.
   using Visit = absl::FunctionRef<bool(const RemoteSegment&, int64_t size, bool is_page_end)>;
   absl::Status ForEachSegment(Offset offset, size_t page_keys, Visit visit) const;
   // About one page of the segments of `state` that end above `offset`. It omits an object whose

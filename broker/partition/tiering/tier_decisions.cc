@@ -118,19 +118,21 @@ TierState WithoutLocalUploads(TierState state, LocalSegments local) {
 std::vector<SegmentInfo> RemoteOnlySegments(const TierState& state,
                                             std::span<const storage::RemoteSegment> listed,
                                             LocalSegments local) {
+  const int64_t local_position = state.end_position - UploadedLocalBytes(state, local);
   std::vector<SegmentInfo> segments;
   Offset next = state.start;
-  const auto add = [&](Offset end, int64_t bytes, int64_t time_ms) {
+  // The size of the first element does not affect whether it is deleted.
+  int64_t position = 0;
+  const auto add = [&](Offset end, int64_t end_position, int64_t time_ms) {
+    // After an unclean election, an object can have these records and a different size.
+    end_position = std::max(position, std::min(end_position, local_position));
     SegmentInfo& segment = segments.emplace_back();
     segment.base_offset = std::exchange(next, end);
     segment.next_offset = end;
-    segment.size_bytes = std::max<int64_t>(0, bytes);
+    segment.size_bytes = end_position - std::exchange(position, end_position);
     segment.modified_ms = time_ms;
     segment.sealed = true;
   };
-  const int64_t local_position = state.end_position - UploadedLocalBytes(state, local);
-  // The size of the first element does not affect whether it is deleted.
-  int64_t position = listed.empty() ? local_position : listed.front().position;
   // The local log can start within a segment. That segment counts only as a local one.
   const auto first =
       std::ranges::upper_bound(local, state.local_start, {}, &SegmentInfo::next_offset);
@@ -139,13 +141,14 @@ std::vector<SegmentInfo> RemoteOnlySegments(const TierState& state,
   for (const storage::RemoteSegment& segment : listed) {
     if (segment.end > only_remote_end) break;
     if (segment.end <= next) continue;
-    // After an unclean election, an object can have these records and a different size.
-    const int64_t end_position =
-        std::max(position, std::min(segment.end_position(), local_position));
-    add(segment.end, end_position - position, segment.time_ms);
-    position = end_position;
+    if (segment.base > next) {
+      // A later object can overlap this one and have the earlier offsets.
+      if (storage::FindSegment(listed, next) != nullptr) continue;
+      add(segment.base, segment.position, state.remote_time_ms);
+    }
+    add(segment.end, segment.end_position(), segment.time_ms);
   }
-  if (next < only_remote_end) add(only_remote_end, local_position - position, state.remote_time_ms);
+  if (next < only_remote_end) add(only_remote_end, local_position, state.remote_time_ms);
   return segments;
 }
 

@@ -54,7 +54,8 @@ storage::TierState AfterLocalDeletion(storage::TierState state, LocalSegments lo
 storage::TierState WithoutLocalUploads(storage::TierState state, LocalSegments local);
 
 // The segments that are only remote, for DecideRetention. `listed` has the first of them, or none.
-// One more element stands for all the others, so it is deleted only if all of them may be.
+// One element stands for each run of unlisted segments, so it is deleted only if all of them may
+// be. Its time is the latest of all remote segments, because timestamps can be in any order.
 std::vector<storage::SegmentInfo> RemoteOnlySegments(const storage::TierState& state,
                                                      std::span<const storage::RemoteSegment> listed,
                                                      LocalSegments local);

@@ -1,8 +1,12 @@
 #include "broker/partition/tiering/tier_leader.h"
 
+#include <algorithm>
+
 #include "broker/partition/tiering/tier_decisions.h"
 #include "common/logging.h"
+#include "common/status.h"
 #include "coordinator/metadata/image/tiered_topics.h"
+#include "storage/remote/store_identity.h"
 
 namespace garam {
 namespace {
@@ -19,6 +23,7 @@ TierLeader::TierLeader(const TierContext& context, const ProducerKeeper& produce
       writer_(writer),
       task_(context, context.stats->delete_errors, [this] { Step(); }),
       size_bytes_(context.stats->size_bytes),
+      failing_(context.stats->failing),
       poll_(context.executor(), [this] { StepAll(context_.now()); }) {}
 
 void TierLeader::OnProgress() {
@@ -36,9 +41,12 @@ void TierLeader::FollowState() {
     cleaner_.reset();
     oldest_.reset();
     listed_start_.reset();
+    missing_start_.reset();
     if (mode() != Mode::kOff)
       cleaner_.emplace(context_, writer_, [this] { StepAll(context_.now()); });
     if (mode() == Mode::kOn) uploader_.emplace(context_, producers_, writer_, *cleaner_);
+  } else if (state_->end < before->end) {
+    listed_start_.reset();  // The local segments are uploaded again.
   }
   StepAll(context_.now());
 }
@@ -52,7 +60,8 @@ void TierLeader::StepAll(MonoTime when) {
     if (uploader_->backlog().is_waiting()) poll_.ArmNoLaterThan(context_.now() + kTierPollInterval);
   }
   const bool has_remote = mode() == Mode::kOn && oldest_ && state_->start < state_->end;
-  size_bytes_.Set(has_remote ? state_->end_position - oldest_->position : 0);
+  size_bytes_.Set(has_remote ? std::max<int64_t>(0, state_->end_position - oldest_->position) : 0);
+  failing_.Set(mode() == Mode::kOn && missing_start_ == state_->start ? 1 : 0);
 }
 
 // The commit of a proposed state causes the next step.
@@ -124,9 +133,9 @@ std::vector<storage::SegmentInfo> TierLeader::RemoteOnly(
 // Without a listing, the retention can delete the remote segments only together.
 void TierLeader::ApplyRetention() {
   if (mode() != Mode::kOn) return writer_.ApplyRetention({});
-  // Objects that were missing from the listing may have been uploaded again.
-  const bool knows_oldest =
-      oldest_ && listed_start_ == state_->start && oldest_->base <= state_->start;
+  // Objects that were missing from the listing may have been put back.
+  if (!oldest_ || oldest_->base > state_->start) listed_start_.reset();
+  const bool knows_oldest = listed_start_ == state_->start;
   const std::vector<storage::SegmentInfo> remote =
       RemoteOnly(knows_oldest ? std::span(&*oldest_, 1) : std::span<storage::RemoteSegment>());
   writer_.ApplyRetention(remote);
@@ -136,30 +145,52 @@ void TierLeader::ApplyRetention() {
   StepAll(context_.now());
 }
 
+absl::StatusOr<TierLeader::Listing> TierLeader::List(const storage::PartitionObjects& objects,
+                                                     const storage::TierState& state, size_t keys,
+                                                     const MetadataImage& image) {
+  ASSIGN_OR_RETURN(auto segments, objects.ListSegments(state, state.start, keys));
+  if (!state.has_remote_only() || storage::FindSegment(segments, state.start) != nullptr) {
+    return Listing{std::move(segments)};
+  }
+  absl::Status cause = storage::CheckIdentity(objects.store(), image.remote_store_id(),
+                                              image.remote_store_claimant());
+  const Offset next = segments.empty() ? state.end : segments.front().base;
+  cause.Update(objects.Missing(state.start, std::min(next, state.local_start)));
+  return Listing{std::move(segments), std::move(cause)};
+}
+
 void TierLeader::ListOldest() {
   task_.Begin();
   const size_t keys = std::exchange(is_retention_due_, false) ? context_.settings().page_keys : 0;
   context_.Run(
       RemoteStorage::Lane::kRead, lifetime_,
-      [state = state_, keys](const storage::PartitionObjects& objects) {
-        return objects.ListSegments(*state, state->start, std::max<size_t>(keys, 2));
+      [state = state_, keys,
+       image = context_.remote->env().image()](const storage::PartitionObjects& objects) {
+        return List(objects, *state, std::max<size_t>(keys, 2), *image);
       },
-      [this, state = state_,
-       keys](const absl::StatusOr<std::vector<storage::RemoteSegment>>& listed) {
-        if (!task_.End(listed.status(), "list remote segments")) return;
+      [this, state = state_, keys](const absl::StatusOr<Listing>& listing) {
+        if (!task_.End(listing.status(), "list remote segments")) return;
         if (mode() != Mode::kOn || state->generation != state_->generation) return;
-        OnOldestListed(state->start, *listed);
+        OnOldestListed(state->start, *listing);
         if (keys == 0) return;
-        writer_.ApplyRetention(RemoteOnly(*listed));
+        const std::vector<storage::RemoteSegment>& listed = listing->segments;
+        writer_.ApplyRetention(RemoteOnly(listed));
         // The next page may have expired too.
-        is_retention_due_ = !listed->empty() && writer_.LatestStart() == listed->back().end &&
-                            listed->back().end < state_->local_start;
+        is_retention_due_ = !listed.empty() && writer_.LatestStart() == listed.back().end &&
+                            listed.back().end < state_->local_start;
       });
 }
 
-void TierLeader::OnOldestListed(Offset start, std::span<const storage::RemoteSegment> listed) {
+// The age of missing records is unknown, so they can stop the retention until an operator acts.
+void TierLeader::OnOldestListed(Offset start, const Listing& listing) {
   listed_start_ = start;
-  oldest_ = listed.empty() ? std::nullopt : std::optional(listed.front());
+  oldest_ = listing.segments.empty() ? std::nullopt : std::optional(listing.segments.front());
+  missing_start_ = listing.start.ok() ? std::nullopt : std::optional(start);
+  if (missing_start_ == state_->start) {
+    context_.remote->Warn(context_.partition.identity.name(), "find the oldest remote segment",
+                          listing.start);
+    OnObjectMissing();
+  }
   StepAll(context_.now());
 }
 

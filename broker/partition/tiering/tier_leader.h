@@ -9,6 +9,7 @@
 #include <optional>
 #include <span>
 #include <utility>
+#include <vector>
 
 #include "broker/partition/tiering/remote_cleaner.h"
 #include "broker/partition/tiering/segment_uploader.h"
@@ -24,13 +25,21 @@ class TierLeader {
   void OnProgress();
   // Called at each retention check, instead of PartitionWriter::ApplyRetention.
   void ApplyRetention();
-  // A reader has not found the object of an offset.
+  // The store lacks the object of an offset.
   void OnObjectMissing() {
     if (mode() == Mode::kOn) cleaner_->SurveyAgain();
   }
 
  private:
   using Mode = storage::TierState::Mode;
+  struct Listing {
+    std::vector<storage::RemoteSegment> segments;
+    absl::Status start{};  // An error if the store lacks the oldest of the remote-only records.
+  };
+
+  static absl::StatusOr<Listing> List(const storage::PartitionObjects& objects,
+                                      const storage::TierState& state, size_t keys,
+                                      const MetadataImage& image);
 
   Mode mode() const { return state_ == nullptr ? Mode::kOff : state_->mode; }
   void FollowState();
@@ -40,7 +49,7 @@ class TierLeader {
   void ConfirmDisabling();
   absl::Status Disable();
   void ListOldest();
-  void OnOldestListed(Offset start, std::span<const storage::RemoteSegment> listed);
+  void OnOldestListed(Offset start, const Listing& listing);
   std::vector<storage::SegmentInfo> RemoteOnly(
       std::span<const storage::RemoteSegment> listed) const;
 
@@ -52,11 +61,13 @@ class TierLeader {
   std::optional<SegmentUploader> uploader_;
   // The first remote segment, which spares most retention checks a listing.
   std::optional<storage::RemoteSegment> oldest_;
-  std::optional<Offset> listed_start_;  // The log start offset for which `oldest_` was listed.
+  std::optional<Offset> listed_start_;   // The log start offset for which `oldest_` was listed.
+  std::optional<Offset> missing_start_;  // The log start offset whose object that listing lacked.
   bool is_retention_due_ = false;
   bool has_tried_disabling_ = false;
   TierTask task_;
   GaugePart size_bytes_;
+  GaugePart failing_;
   Alarm poll_;
   Lifetime lifetime_;
 };

@@ -358,28 +358,6 @@ TEST_F(TieredFailuresTest, AMissingObjectIsUploadedAgainBeforeItsLocalDeletion) 
   for (const auto& [segment, key] : segments) EXPECT_TRUE(bucket_.objects.contains(key)) << key;
 }
 
-TEST_F(TieredFailuresTest, TheRetentionDeletesObjectsThatWereMissingFromTheLeadersFirstListing) {
-  Start({{"local.retention.bytes", "-2"}});
-  Write(80);
-  RunFor(1000);
-  for (const auto& [segment, key] : Segments()) {
-    if (segment.base < Offset(60)) bucket_.objects.erase(key);
-  }
-  Fail({Call::kPut});
-  cluster_.Kill(LeaderId());
-  LeaderId();
-  RunFor(1000);
-  Heal();
-  Alter({{"local.retention.bytes", "2000"}});
-  AwaitLocalStart(64);
-  // The segments from offset 60 on are within this limit.
-  Alter({{"retention.bytes", "16000"}});
-  RunFor(2000);
-  EXPECT_GT(LogStart(), 0);
-  EXPECT_LT(LogStart(), 60);
-  ExpectRecords(LogStart(), 80);
-}
-
 // The replicas that an unclean election has left out can elect a leader before they learn of it.
 TEST_F(TieredFailuresTest, ALeaderAdoptsTheLaterDeletionsOfAnAbandonedHistory) {
   Start();

@@ -158,10 +158,24 @@ TEST(PartitionObjectsTest, AListingHasOnlyTheSegmentsOfTheState) {
   const PartitionObjects objects(store, "p/");
   const auto first = objects.ListSegments(SampleState(), Offset(10), /*page_keys=*/1);
   ASSERT_THAT(first, IsOk());
-  EXPECT_THAT(*first, ::testing::ElementsAre(SampleSegment(15, 18), SampleSegment(10, 25)));
+  EXPECT_THAT(*first, ::testing::ElementsAre(SampleSegment(15, 18), SampleSegment(10, 25),
+                                             SampleSegment(25, 40, 5)));
   EXPECT_EQ(*FindSegment(*first, Offset(10)), SampleSegment(10, 25));
   EXPECT_THAT(*objects.ListSegments(SampleState(), Offset(25), 100),
               ::testing::ElementsAre(SampleSegment(25, 40, 5)));
+}
+
+TEST(PartitionObjectsTest, AMissingObjectCostsOneMoreRequest) {
+  FakeObjectStore::Bucket bucket;
+  FakeObjectStore store(bucket);
+  for (int64_t base = 11; base < 25; ++base) {
+    bucket.objects["p/" + NameOf(SampleSegment(base, base + 1))] = std::string(15, 'x');
+  }
+  const auto listed =
+      PartitionObjects(store, "p/").ListSegments(SampleState(), Offset(10), /*page_keys=*/2);
+  ASSERT_THAT(listed, IsOk());
+  EXPECT_EQ(listed->size(), 14U);
+  EXPECT_EQ(bucket.calls[FakeObjectStore::Call::kList], 2);
 }
 
 }  // namespace

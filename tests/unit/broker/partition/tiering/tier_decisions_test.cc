@@ -35,6 +35,19 @@ TierState TensState(int64_t local_start, int64_t end) {
           .remote_time_ms = 100 * local_start - 1000};
 }
 
+std::vector<SegmentInfo> WithLocal(const TierState& state, std::span<const RemoteSegment> listed,
+                                   LocalSegments local) {
+  std::vector<SegmentInfo> segments = RemoteOnlySegments(state, listed, local);
+  segments.insert(segments.end(), local.begin(), local.end());
+  return segments;
+}
+
+// The log start offset after a retention check at the time 9000.
+int64_t StartWith(const std::vector<SegmentInfo>& segments, RetentionLimits limits) {
+  const auto step = DecideRetention(segments, Offset(0), Offset(90), limits, 9000);
+  return step ? step->start.value() : 0;
+}
+
 TEST(TierDecisionsTest, ASegmentWaitsForItsTransactionsAndForOneOfTheLags) {
   const std::vector<SegmentInfo> local = LocalTens(0, 3);
   const auto is_due = [&](int64_t stable_end, int64_t lag_ms, int64_t lag_bytes, int64_t now_ms) {
@@ -117,27 +130,61 @@ TEST(TierDecisionsTest, AnObjectWithAPartOfALocalSegmentAddsNoBytes) {
 
 // A partial listing may delete less than the whole log would, but never more.
 TEST(TierDecisionsTest, TheRetentionEqualsThatOfALocalLog) {
-  const std::vector<SegmentInfo> local = LocalTens(5, 8);
   const std::vector<RemoteSegment> all = {RemoteTen(0), RemoteTen(1), RemoteTen(2), RemoteTen(3),
                                           RemoteTen(4), RemoteTen(5), RemoteTen(6)};
-  const auto start_with = [](const std::vector<SegmentInfo>& segments, RetentionLimits limits) {
-    const auto step = DecideRetention(segments, Offset(0), Offset(90), limits, 9000);
-    return step ? step->start.value() : 0;
-  };
   for (size_t listed = 0; listed <= all.size(); ++listed) {
-    std::vector<SegmentInfo> segments =
-        RemoteOnlySegments(TensState(50, 70), std::span(all).first(listed), local);
-    segments.insert(segments.end(), local.begin(), local.end());
+    const std::vector<SegmentInfo> segments =
+        WithLocal(TensState(50, 70), std::span(all).first(listed), LocalTens(5, 8));
     for (int64_t n = 0; n < 20; ++n) {
       for (const RetentionLimits limits :
            {RetentionLimits{500 * n, -1}, RetentionLimits{-1, 50 * n}}) {
-        const int64_t exact = start_with(LocalTens(0, 8), limits);
+        const int64_t exact = StartWith(LocalTens(0, 8), limits);
         const int64_t expected =
             exact >= 50 ? exact : std::min(exact, 10 * static_cast<int64_t>(listed));
-        EXPECT_EQ(start_with(segments, limits), expected) << listed << " listed, limit " << n;
+        EXPECT_EQ(StartWith(segments, limits), expected) << listed << " listed, limit " << n;
       }
     }
   }
+}
+
+// Each bit of `old` makes a segment expire, and each bit of `present` lists its object.
+TEST(TierDecisionsTest, MissingObjectsNeverIncreaseWhatTheRetentionDeletes) {
+  constexpr int kRemote = 5;
+  for (unsigned old = 0; old < 1U << kRemote; ++old) {
+    for (unsigned present = 0; present < 1U << kRemote; ++present) {
+      std::vector<SegmentInfo> whole = LocalTens(0, 8);
+      std::vector<RemoteSegment> listed;
+      TierState state = TensState(50, 70);
+      state.remote_time_ms = -1;
+      for (size_t n = 0; n < kRemote; ++n) {
+        const int64_t time_ms = whole[n].max_timestamp_ms = (old >> n & 1) != 0 ? 0 : 9000;
+        state.remote_time_ms = std::max(state.remote_time_ms, time_ms);
+        if ((present >> n & 1) == 0) continue;
+        listed.emplace_back(RemoteTen(static_cast<int64_t>(n))).time_ms = time_ms;
+      }
+      const std::vector<SegmentInfo> segments = WithLocal(state, listed, LocalTens(kRemote, 8));
+      for (int64_t bytes = -1; bytes < 900; bytes += 50) {
+        EXPECT_LE(StartWith(segments, {5000, bytes}), StartWith(whole, {5000, bytes}))
+            << "old " << old << ", present " << present << ", limit " << bytes;
+      }
+    }
+  }
+}
+
+TEST(TierDecisionsTest, TheSizeLimitDeletesMissingSegmentsBeforeTheNextObject) {
+  const std::vector<SegmentInfo> segments = WithLocal(
+      TensState(50, 70), std::vector{RemoteTen(0), RemoteTen(3), RemoteTen(4)}, LocalTens(5, 8));
+  EXPECT_EQ(StartWith(segments, {-1, 601}), 10);
+  EXPECT_EQ(StartWith(segments, {-1, 600}), 30);
+}
+
+TEST(TierDecisionsTest, AnOverlappingObjectGivesTheTimeOfTheOffsetsThatOnlyItHas) {
+  RemoteSegment merged = RemoteTen(2);
+  merged.base = Offset(0);
+  const std::vector<SegmentInfo> segments =
+      WithLocal(TensState(50, 70), std::vector{RemoteTen(1), merged}, LocalTens(5, 8));
+  EXPECT_EQ(StartWith(segments, {7000, -1}), 0);
+  EXPECT_EQ(StartWith(segments, {6999, -1}), 30);
 }
 
 }  // namespace
