@@ -23,7 +23,6 @@ TierLeader::TierLeader(const TierContext& context, const ProducerKeeper& produce
       writer_(writer),
       task_(context, context.stats->delete_errors, [this] { Step(); }),
       size_bytes_(context.stats->size_bytes),
-      failing_(context.stats->failing),
       poll_(context.executor(), [this] { StepAll(context_.now()); }) {}
 
 void TierLeader::OnProgress() {
@@ -41,7 +40,6 @@ void TierLeader::FollowState() {
     cleaner_.reset();
     oldest_.reset();
     listed_start_.reset();
-    missing_start_.reset();
     if (mode() != Mode::kOff)
       cleaner_.emplace(context_, writer_, [this] { StepAll(context_.now()); });
     if (mode() == Mode::kOn) uploader_.emplace(context_, producers_, writer_, *cleaner_);
@@ -61,7 +59,6 @@ void TierLeader::StepAll(MonoTime when) {
   }
   const bool has_remote = mode() == Mode::kOn && oldest_ && state_->start < state_->end;
   size_bytes_.Set(has_remote ? std::max<int64_t>(0, state_->end_position - oldest_->position) : 0);
-  failing_.Set(mode() == Mode::kOn && missing_start_ == state_->start ? 1 : 0);
 }
 
 // The commit of a proposed state causes the next step.
@@ -169,8 +166,10 @@ void TierLeader::ListOldest() {
         return List(objects, *state, std::max<size_t>(keys, 2), *image);
       },
       [this, state = state_, keys](const absl::StatusOr<Listing>& listing) {
-        if (!task_.End(listing.status(), "list remote segments")) return;
-        if (mode() != Mode::kOn || state->generation != state_->generation) return;
+        // The age of missing records is unknown, so they can stop the retention.
+        const bool is_current = listing.ok() && state->start == state_->start;
+        task_.End(is_current ? listing->start : listing.status(), "list remote segments");
+        if (!listing.ok() || mode() != Mode::kOn || state->generation != state_->generation) return;
         OnOldestListed(state->start, *listing);
         if (keys == 0) return;
         const std::vector<storage::RemoteSegment>& listed = listing->segments;
@@ -181,16 +180,11 @@ void TierLeader::ListOldest() {
       });
 }
 
-// The age of missing records is unknown, so they can stop the retention until an operator acts.
+// While the oldest object is missing, each step lists again.
 void TierLeader::OnOldestListed(Offset start, const Listing& listing) {
-  listed_start_ = start;
+  listed_start_ = listing.start.ok() ? std::optional(start) : std::nullopt;
   oldest_ = listing.segments.empty() ? std::nullopt : std::optional(listing.segments.front());
-  missing_start_ = listing.start.ok() ? std::nullopt : std::optional(start);
-  if (missing_start_ == state_->start) {
-    context_.remote->Warn(context_.partition.identity.name(), "find the oldest remote segment",
-                          listing.start);
-    OnObjectMissing();
-  }
+  if (!listing.start.ok()) OnObjectMissing();
   StepAll(context_.now());
 }
 

@@ -61,13 +61,11 @@ class TierLeader {
   std::optional<SegmentUploader> uploader_;
   // The first remote segment, which spares most retention checks a listing.
   std::optional<storage::RemoteSegment> oldest_;
-  std::optional<Offset> listed_start_;   // The log start offset for which `oldest_` was listed.
-  std::optional<Offset> missing_start_;  // The log start offset whose object that listing lacked.
+  std::optional<Offset> listed_start_;  // The log start offset for which `oldest_` was listed.
   bool is_retention_due_ = false;
   bool has_tried_disabling_ = false;
   TierTask task_;
   GaugePart size_bytes_;
-  GaugePart failing_;
   Alarm poll_;
   Lifetime lifetime_;
 };

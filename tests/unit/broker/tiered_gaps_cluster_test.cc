@@ -68,6 +68,22 @@ TEST_F(TieredGapsTest, MissingRecordsDoNotExpireWithTheNextObject) {
   ExpectRecords(0, 60);
 }
 
+TEST_F(TieredGapsTest, AReportEndsBeforeTheNextRetentionCheck) {
+  cluster_.adjust = [usual = cluster_.adjust](BrokerConfig& config) {
+    usual(config);
+    config.retention_check_every = Millis(kHourMs);
+  };
+  Start();
+  Write(60);
+  AwaitLocalStart(44);
+  Remove(0, 4);
+  ChangeLeader();
+  EXPECT_THAT(Problem(), HasSubstr("failures of tiered storage"));
+  PutBack();
+  RunFor(2000);
+  EXPECT_EQ(Problem(), "");
+}
+
 TEST_F(TieredGapsTest, TheRetentionReportsAGapUntilItsRecordsAreDeleted) {
   MakeCurrent([](int64_t offset) { return offset >= 32; });
   Start();
