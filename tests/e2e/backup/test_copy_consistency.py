@@ -12,7 +12,7 @@ import pytest
 
 from support import copies
 from support.admin_client import admin_call
-from support.cluster import Cluster, eventually
+from support.cluster import Cluster, eventually, pause_process
 from support.copies import SECONDS, begin, cut_over, garam, manifest_of, short_timeout
 from support.majority_loss import await_replicated
 from support.share_wire import call_coordinator
@@ -80,7 +80,7 @@ def test_a_read_only_source_changes_no_backup_and_completes_no_migration(make_cl
     with running(destination, "migrate", "--from", source.bootstrap(), "--from-config", short[1], "--cut-over",
                  "--quiet-period", 2) as midway:
         eventually(lambda: "t" in destination.metadata().topics and copies.offsets_of(destination, "t") == (0, 5))
-        midway.send_signal(signal.SIGSTOP)
+        pause_process(midway)
         await_replicated(source)
         for node in {1, 2, 3} - {source.metadata().topics["t"].partitions[0].leader}:
             source[node].kill()
@@ -170,7 +170,7 @@ def test_a_key_that_is_compacted_during_a_backup_is_saved(source, destination, t
     words = ("backup", tmp_path / "backup", "--topic", "keys")
     with running(source, *words, "--rate", "100K") as backup:
         eventually((tmp_path / "backup" / "00000001.data").exists)
-        backup.send_signal(signal.SIGSTOP)
+        pause_process(backup)
         write("replaced", 5)
         write("last", 10)
         await_offsets(0, 1, 3, 4)
@@ -193,7 +193,7 @@ def test_a_backup_has_the_output_for_input_that_is_deleted_meanwhile(source, des
     copies.write(source, "purge-in", 3)
     with running(source, "backup", tmp_path / "backup", "--topic", "purge-.*", "--rate", "100K") as backup:
         eventually((tmp_path / "backup" / "00000001.data").exists)
-        backup.send_signal(signal.SIGSTOP)
+        pause_process(backup)
         copies.write(source, "purge-out", 3)
         admin_call(source, "delete_records", [confluent_kafka.TopicPartition("purge-in", 0, 3)])
         admin_call(source, "delete_topics", ["purge-scratch"])

@@ -6,7 +6,7 @@ import subprocess
 import pytest
 
 from support import copies
-from support.cluster import eventually
+from support.cluster import eventually, pause_process
 from support.copies import SETTINGS, garam
 
 
@@ -128,7 +128,7 @@ def paused(make_cluster, follow):
     migrate = ("migrate", "--from", source.bootstrap())
     source.create_topic("old", 1)
     follower = follow(copies.command(destination, *migrate), stderr=subprocess.PIPE)
-    follower.send_signal(signal.SIGSTOP)
+    pause_process(follower)
     return source, destination, follower, lambda *more: garam(destination, *migrate, "--cut-over", "--force", *more)
 
 
@@ -225,7 +225,7 @@ def test_a_follower_continues_while_the_source_lists_no_topic(paused):
     await_copy("closed")
     cut_over("--topic", "old")
     await_copy("later")  # The follower has now seen the open topic.
-    follower.send_signal(signal.SIGSTOP)
+    pause_process(follower)
     for topic in "old", "closed", "later":
         garam(source, "topic", "delete", topic)
     follower.send_signal(signal.SIGCONT)

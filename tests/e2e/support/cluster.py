@@ -46,6 +46,14 @@ def eventually(condition, seconds=20.0, what=None, pause=0.01):
     raise AssertionError(f"not within {seconds * PATIENCE:.0f} s: {name} ({failure})")
 
 
+def pause_process(process):
+    """Sends SIGSTOP and waits for its effect, because other threads run until one has received the signal."""
+    process.send_signal(signal.SIGSTOP)
+    stopped = os.WSTOPPED | os.WEXITED | os.WNOHANG | os.WNOWAIT
+    eventually(lambda: process.poll() is not None or os.waitid(os.P_PID, process.pid, stopped),
+               what=f"process {process.pid} has stopped", pause=0.001)
+
+
 def lasting(differences, seconds, pause=0.2):
     """Polls until differences() finds none or the time is up; returns what it found last."""
     for _ in looks(seconds, pause):
@@ -86,6 +94,12 @@ class Broker(BrokerProcess):
                    else [self.program or program(), "--config", str(self.config)])
         # setpriv: if the test run itself is killed, its brokers go with it.
         self.launch([*self.enter, "setpriv", "--pdeathsig", "KILL", *self.runner, *command])
+
+    def signal(self, number):
+        if number == signal.SIGSTOP:
+            pause_process(self.process)
+        else:
+            super().signal(number)
 
     def terminate(self, seconds=30.0):
         """SIGTERM; returns the exit code."""
