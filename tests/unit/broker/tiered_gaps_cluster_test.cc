@@ -28,6 +28,16 @@ class TieredGapsTest : public TieredClusterTest {
     ASSERT_TRUE(cluster_.RunUntil([&] { return cluster_.IsrOf("t").size() == 3; }));
     RunFor(1000);
   }
+  // All 80 records are local. The leader has listed the objects, and has yet to upload again.
+  void StartWithoutTheOldestObjects() {
+    Start({{"local.retention.bytes", "-2"}});
+    Write(80);
+    RunFor(1000);
+    Remove(0, 60);
+    Fail({Call::kPut});
+    ChangeLeader();
+    Heal();
+  }
   // The other records are two hours old.
   void MakeCurrent(std::function<bool(int64_t offset)> is_current) {
     timestamp_of_ = [this, is_current = std::move(is_current)](int64_t offset) {
@@ -123,13 +133,7 @@ TEST_F(TieredGapsTest, NoCurrentRecordExpiresWhileRandomObjectsAreMissing) {
 }
 
 TEST_F(TieredGapsTest, TheRetentionDeletesObjectsThatWereMissingFromTheLeadersFirstListing) {
-  Start({{"local.retention.bytes", "-2"}});
-  Write(80);
-  RunFor(1000);
-  Remove(0, 60);
-  Fail({Call::kPut});
-  ChangeLeader();
-  Heal();
+  StartWithoutTheOldestObjects();
   Alter({{"local.retention.bytes", "2000"}});
   AwaitLocalStart(64);
   // The segments from offset 60 on are within this limit.
@@ -141,13 +145,7 @@ TEST_F(TieredGapsTest, TheRetentionDeletesObjectsThatWereMissingFromTheLeadersFi
 }
 
 TEST_F(TieredGapsTest, TheRemoteSizeIncludesSegmentsThatAreUploadedAgain) {
-  Start({{"local.retention.bytes", "-2"}});
-  Write(80);
-  RunFor(1000);
-  Remove(0, 60);
-  Fail({Call::kPut});
-  ChangeLeader();
-  Heal();
+  StartWithoutTheOldestObjects();
   for (int step = 0; step < 300; ++step) {
     RunFor(10);
     ASSERT_GE(RemoteSize(), 0);
