@@ -95,7 +95,9 @@ absl::StatusOr<Block> PartitionObjects::GetBlock(const RemoteSegment& segment,
   return *std::move(verified);
 }
 
-absl::Status PartitionObjects::Missing(Offset offset, Offset next) const {
+absl::Status PartitionObjects::Missing(const TierState& state, Offset offset,
+                                       std::span<const RemoteSegment> listed) const {
+  const Offset next = std::min(listed.empty() ? state.end : listed.front().base, state.local_start);
   return NoSuchObject(
       fmt::format("the object with offset {} is missing or truncated in {}; the next available "
                   "offset is {}",

@@ -61,8 +61,9 @@ class PartitionObjects {
   }
   absl::Status Delete(const std::string& name) const { return store_.Delete(prefix_ + name); }
 
-  // The error for an offset that no object has. The records continue at `next`.
-  absl::Status Missing(Offset offset, Offset next) const;
+  // The error for an offset that no object has. ListSegments has returned `listed` for it.
+  absl::Status Missing(const TierState& state, Offset offset,
+                       std::span<const RemoteSegment> listed) const;
   ObjectStore& store() const { return store_; }
   // For messages.
   std::string location() const { return store_.name() + "/" + prefix_; }

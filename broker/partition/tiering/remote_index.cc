@@ -1,6 +1,5 @@
 #include "broker/partition/tiering/remote_index.h"
 
-#include <algorithm>
 #include <utility>
 
 namespace garam {
@@ -45,8 +44,7 @@ void RemoteIndex::ListNext() {
           const storage::PartitionObjects& objects) -> absl::StatusOr<std::vector<RemoteSegment>> {
         ASSIGN_OR_RETURN(auto listed, objects.ListSegments(*state, offset, keys));
         if (storage::FindSegment(listed, offset) != nullptr) return listed;
-        const Offset next = listed.empty() ? state->end : listed.front().base;
-        return objects.Missing(offset, std::min(next, state->local_start));
+        return objects.Missing(*state, offset, listed);
       },
       [this, offset](auto listed) { OnListed(offset, std::move(listed)); });
 }

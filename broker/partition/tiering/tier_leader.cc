@@ -151,8 +151,7 @@ absl::StatusOr<TierLeader::Listing> TierLeader::List(const storage::PartitionObj
   }
   absl::Status cause = storage::CheckIdentity(objects.store(), image.remote_store_id(),
                                               image.remote_store_claimant());
-  const Offset next = segments.empty() ? state.end : segments.front().base;
-  cause.Update(objects.Missing(state.start, std::min(next, state.local_start)));
+  cause.Update(objects.Missing(state, state.start, segments));
   return Listing{std::move(segments), std::move(cause)};
 }
 
@@ -168,7 +167,7 @@ void TierLeader::ListOldest() {
       [this, state = state_, keys](const absl::StatusOr<Listing>& listing) {
         // The age of missing records is unknown, so they can stop the retention.
         const bool is_current = listing.ok() && state->start == state_->start;
-        task_.End(is_current ? listing->start : listing.status(), "list remote segments");
+        task_.End(is_current ? listing->gap_error : listing.status(), "list remote segments");
         if (!listing.ok() || mode() != Mode::kOn || state->generation != state_->generation) return;
         OnOldestListed(state->start, *listing);
         if (keys == 0) return;
@@ -182,9 +181,9 @@ void TierLeader::ListOldest() {
 
 // While the oldest object is missing, each step lists again.
 void TierLeader::OnOldestListed(Offset start, const Listing& listing) {
-  listed_start_ = listing.start.ok() ? std::optional(start) : std::nullopt;
+  listed_start_ = listing.gap_error.ok() ? std::optional(start) : std::nullopt;
   oldest_ = listing.segments.empty() ? std::nullopt : std::optional(listing.segments.front());
-  if (!listing.start.ok()) OnObjectMissing();
+  if (!listing.gap_error.ok()) OnObjectMissing();
   StepAll(context_.now());
 }
 

@@ -34,7 +34,7 @@ class TierLeader {
   using Mode = storage::TierState::Mode;
   struct Listing {
     std::vector<storage::RemoteSegment> segments;
-    absl::Status start{};  // An error if the store lacks the oldest of the remote-only records.
+    absl::Status gap_error{};  // Set if the store lacks the oldest of the remote-only records.
   };
 
   static absl::StatusOr<Listing> List(const storage::PartitionObjects& objects,
