@@ -102,7 +102,13 @@ def situation(request, watched):
     request.node.clusters_made = [cluster]
     cluster.wait_whole(TOPIC)
     await_no_alerts(watcher)
-    return cluster, watcher
+    yield cluster, watcher
+    # A test can fail before it restarts a broker. Every later test would then wait for a full ISR.
+    stopped = [broker for broker in cluster.brokers.values() if not broker.is_running()]
+    for broker in stopped:
+        broker.start()
+    cluster.wait_ready()
+    assert not stopped, "a broker ended"
 
 
 def await_no_alerts(watcher):
