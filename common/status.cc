@@ -31,6 +31,7 @@ absl::StatusCode CodeOf(Errc errc) {
     case Errc::kNotLeader:
     case Errc::kLeaderNotReady:
     case Errc::kNoController:
+    case Errc::kNoLiveBroker:
     case Errc::kNotEnoughReplicas:
     case Errc::kNotEnoughReplicasAfterAppend:
     case Errc::kFencedLeaderEpoch:
@@ -175,6 +176,7 @@ std::string_view ErrcName(Errc errc) {
     GARAM_ERRC_NAME(TopicDeletionDisabled);
     GARAM_ERRC_NAME(InvalidPartitions);
     GARAM_ERRC_NAME(InvalidReplicationFactor);
+    GARAM_ERRC_NAME(NoLiveBroker);
     GARAM_ERRC_NAME(InvalidReplicaAssignment);
     GARAM_ERRC_NAME(NoReassignment);
     GARAM_ERRC_NAME(PolicyViolation);

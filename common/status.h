@@ -40,6 +40,7 @@ enum class Errc : int {
   kTopicDeletionDisabled,         // delete.topic.enable=false.
   kInvalidPartitions,             // Partition count below 1, or over the limit.
   kInvalidReplicationFactor,      // Below 1 or more than there are brokers.
+  kNoLiveBroker,                  // The controller receives heartbeats from no broker.
   kInvalidReplicaAssignment,      // Manual assignment does not add up.
   kNoReassignment,                // Nothing is being moved that could be cancelled.
   kInvalidConfig,                 // A config key or value is not acceptable.

@@ -62,6 +62,7 @@ ErrorCode ToErrorCode(Errc errc) {
     case Errc::kInvalidPartitions:
       return ErrorCode::kInvalidPartitions;
     case Errc::kInvalidReplicationFactor:
+    case Errc::kNoLiveBroker:
       return ErrorCode::kInvalidReplicationFactor;
     case Errc::kInvalidReplicaAssignment:
       return ErrorCode::kInvalidReplicaAssignment;

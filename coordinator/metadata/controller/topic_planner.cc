@@ -199,19 +199,19 @@ absl::StatusOr<Replicas> TopicPlanner::Place(const TopicSpec& spec) {
   RETURN_IF_ERROR(CheckLimits(partitions));
   const auto brokers = static_cast<int32_t>(placement_.broker_count());
   const int32_t replicas = ReplicasWanted(*image_, defaults_, spec);
-  const auto unable = [&](std::string_view why) {
-    return MakeError(Errc::kInvalidReplicationFactor,
-                     absl::StrCat("Unable to replicate the partition ", replicas,
-                                  " time(s): ", std::string(why)));
+  const auto unable = [&](Errc errc, std::string_view why) {
+    return MakeError(errc, absl::StrCat("Unable to replicate the partition ", replicas,
+                                        " time(s): ", std::string(why)));
   };
   if (replicas > brokers) {
-    return unable(absl::StrCat("The target replication factor of ", replicas,
-                               " cannot be reached because only ", brokers,
-                               " broker(s) are registered."));
+    return unable(
+        Errc::kInvalidReplicationFactor,
+        absl::StrCat("The target replication factor of ", replicas,
+                     " cannot be reached because only ", brokers, " broker(s) are registered."));
   }
   if (std::none_of(live_.begin(), live_.end(),
                    [&](NodeId node) { return image_->FindBroker(node) != nullptr; })) {
-    return unable("All brokers are currently fenced.");
+    return unable(Errc::kNoLiveBroker, "All brokers are currently fenced.");
   }
   return placement_.Place(partitions, replicas);
 }

@@ -297,7 +297,7 @@ class MetadataOperation : public std::enable_shared_from_this<MetadataOperation>
       case Errc::kInvalidConfig:
         return ToErrorCode(status);
       default:
-        // No controller just now, or another client was first: the client asks again.
+        // No controller or no live broker just now, or another client was first.
         return ErrorCode::kLeaderNotAvailable;
     }
   }

@@ -147,7 +147,7 @@ TEST_F(TopicPlannerTest, MoreReplicasThanBrokersAreRefused) {
 TEST_F(TopicPlannerTest, WithoutALiveBrokerNothingIsCreated) {
   StartCluster(2);
   live_.clear();
-  ExpectRefused({.name = "t"}, Errc::kInvalidReplicationFactor,
+  ExpectRefused({.name = "t"}, Errc::kNoLiveBroker,
                 "Unable to replicate the partition 2 time(s): All brokers are currently fenced.");
 }
 

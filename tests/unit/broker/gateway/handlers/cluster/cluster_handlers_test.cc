@@ -2,6 +2,7 @@
 // UnregisterBroker.
 #include <gmock/gmock.h>
 
+#include "broker/gateway/error_map.h"
 #include "broker/gateway/handlers/cluster_view.h"
 #include "proto/kafka/api_versions.h"
 #include "proto/kafka/create_topics.h"
@@ -266,6 +267,9 @@ TEST_F(ClusterHandlersTest, CreatesATopicByFirstUseOnlyWhereBothAgree) {
   EXPECT_EQ(broker_.created[0].num_partitions, -1);
   broker_.create_error = MakeError(Errc::kNoController, "none");
   EXPECT_EQ(Metadata(message, 4).topics[0].error_code, ErrorCode::kLeaderNotAvailable);
+  broker_.create_error = MakeError(Errc::kNoLiveBroker, "the heartbeats are late");
+  EXPECT_EQ(Metadata(message, 4).topics[0].error_code, ErrorCode::kLeaderNotAvailable);
+  EXPECT_EQ(ToErrorCode(broker_.create_error), ErrorCode::kInvalidReplicationFactor);
   broker_.create_error = MakeError(Errc::kInvalidReplicationFactor, "more than there are");
   EXPECT_EQ(Metadata(message, 4).topics[0].error_code, ErrorCode::kInvalidReplicationFactor);
 }
