@@ -41,6 +41,8 @@ class Sweep {
   std::vector<PartitionPtr> partitions() const { return env_.partitions.All(); }
   // The first open partition whose ID is at least `group`, or null.
   PartitionPtr PartitionFrom(RaftGroupId group) const { return env_.partitions.FindFrom(group); }
+  // Whether more partitions are about to be open.
+  bool is_opening() const { return env_.partitions.is_opening(); }
 
   // Schedules the next step for about `when`, unless a step is already scheduled.
   void StepAt(MonoTime when);

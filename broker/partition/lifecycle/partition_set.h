@@ -85,6 +85,11 @@ class PartitionSet {
   // Closes every partition; `closed` runs on executor 0 when all is quiet.
   void Stop(Task closed);
 
+  // Whether logs still wait for an attempt to open them. Executor 0.
+  bool is_opening() const {
+    return !started_ || busy_ > 0 || opens_.waiting() > 0 || !unopened_.empty();
+  }
+
   // Null while the partition is not here or not open yet.
   std::shared_ptr<DataPartition> Find(RaftGroupId group) const;
   // The open partition with the lowest group id that is not below `group`; null when there is none.

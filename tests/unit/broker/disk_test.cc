@@ -82,12 +82,22 @@ class DiskTest : public ::testing::Test {
     Flip(node, 1, 300'000);
     EXPECT_TRUE(cluster().RunUntil([&] { return *has_failed; }));
   }
-  void RestartAndFailToOpen(NodeId node) {
+  // Damages the log as soon as it is open.
+  bool FindsDamageAfterStart(NodeId node, int virtual_ms) {
+    EXPECT_TRUE(cluster().RunUntil([&] { return cluster().PartitionOn(node, "t") != nullptr; }));
+    cluster().RunUntil([] { return false; }, 100);  // After a crash, a replica reads its log once.
+    Flip(node, 1, 300'000);
+    return cluster().RunUntil([&] { return HasKeptAside(node); }, virtual_ms);
+  }
+  void RestartWithFaultsIn(NodeId node, const std::string& directory, int error) {
     cluster().Kill(node);
-    cluster().files(node).SetFaults([](Call call, const std::string& path) {
-      return call != Call::kRead && absl::StrContains(path, "/t-0.") ? EACCES : 0;
+    cluster().files(node).SetFaults([=](Call call, const std::string& path) {
+      return call != Call::kRead && absl::StrContains(path, directory) ? error : 0;
     });
     cluster().Start(node);
+  }
+  void RestartAndFailToOpen(NodeId node) {
+    RestartWithFaultsIn(node, "/t-0.", EACCES);
     EXPECT_TRUE(cluster().RunUntil(
         [&] { return absl::StrContains(cluster().core(node).cluster_problem(), "cannot open"); }));
     cluster().files(node).SetFaults(nullptr);
@@ -171,6 +181,37 @@ TEST_F(DiskTest, DamageThatNobodyReadsIsFoundAndMadeGood) {
   ASSERT_TRUE(cluster().RunUntil([&] { return HasKeptAside(node); }));
   ASSERT_TRUE(HasFullIsr());
   ExpectAllReadableOn(node);
+}
+
+TEST_F(DiskTest, TheScrubberWaitsForLogsThatOpenSlowly) {
+  Fill(3);
+  const NodeId node = Follower();
+  cluster().Kill(node);
+  cluster().Start(node);
+  cluster().StallDisk(node, cluster().clock().Mono() + Millis(3000));
+  EXPECT_TRUE(FindsDamageAfterStart(node, 20'000));
+}
+
+TEST_F(DiskTest, TheScrubberWaitsForALogThatOpensAtALaterAttempt) {
+  Fill(3);
+  const NodeId node = Follower();
+  RestartWithFaultsIn(node, "/t-0.", EMFILE);
+  ASSERT_FALSE(
+      cluster().RunUntil([&] { return cluster().PartitionOn(node, "t") != nullptr; }, 2500));
+  cluster().files(node).SetFaults(nullptr);
+  EXPECT_TRUE(FindsDamageAfterStart(node, 20'000));
+}
+
+TEST_F(DiskTest, ALogThatNeverOpensOnlyDelaysTheScrubber) {
+  Fill(3);
+  ASSERT_TRUE(cluster().CreateTopic("u"));
+  std::optional<Offset> acked;
+  ASSERT_TRUE(cluster().Produce("u", "record", &acked));
+  ASSERT_TRUE(cluster().RunUntil([&] { return acked && cluster().IsrOf("u").size() == 3; }));
+  const NodeId node = Follower();
+  RestartWithFaultsIn(node, "/u-0.", EMFILE);
+  EXPECT_TRUE(FindsDamageAfterStart(node, 320'000));
+  EXPECT_EQ(cluster().PartitionOn(node, "u"), nullptr);
 }
 
 TEST_F(DiskTest, AMoveKeepsTheFilesOfADamagedLog) {
