@@ -5,6 +5,15 @@
 
 namespace garam {
 
+bool ScrubSchedule::WaitForLogs(bool is_opening, MonoTime now) {
+  if (now < waits_until_ && is_opening) {
+    due_ = now + kOpenLogsPollInterval;
+    return true;
+  }
+  waits_until_ = {};
+  return false;
+}
+
 std::optional<ScrubSchedule::Step> ScrubSchedule::Next(GroupFrom group_from, MonoTime now) {
   if (!group_) {
     walk_began_ = now;

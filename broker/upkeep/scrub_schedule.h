@@ -28,10 +28,16 @@ class ScrubSchedule {
   };
 
   ScrubSchedule(Options options, MonoTime now)
-      : options_(options), walk_began_(now), due_(now + kStart) {}
+      : options_(options),
+        walk_began_(now),
+        due_(now + kStart),
+        waits_until_(now + kOpenLogsWaitMax) {}
 
   // When the next step may be taken; only after the end of the one before.
   MonoTime due() const { return due_; }
+  // Returns true if the first pass must wait for logs that are being opened; ask again when due.
+  // The pass would skip those logs, and the next one begins an hour later.
+  bool WaitForLogs(bool is_opening, MonoTime now);
   // The lowest group on this broker that is not below the given one, if there is any.
   using GroupFrom = absl::FunctionRef<std::optional<RaftGroupId>(RaftGroupId)>;
   // The next step, in the group that `group_from` has returned; nothing: a walk has ended, ask
@@ -45,6 +51,9 @@ class ScrubSchedule {
  private:
   // Who starts has better things to do.
   static constexpr Duration kStart = Millis(1000);
+  static constexpr Duration kOpenLogsPollInterval = Millis(1000);
+  // A log that cannot be opened must not keep the others from being scrubbed.
+  static constexpr Duration kOpenLogsWaitMax = Millis(300'000);
   // Even a group without records costs some CPU time, and waking the event loop costs more.
   static constexpr size_t kGroupsPerPause = 16;
   static constexpr Duration kPause = Millis(400);
@@ -57,6 +66,7 @@ class ScrubSchedule {
   LogIndex from_{1};
   MonoTime walk_began_;
   MonoTime due_;
+  MonoTime waits_until_;  // In the past once the first pass has begun.
 };
 
 }  // namespace garam

@@ -4,27 +4,16 @@
 #include <utility>
 
 namespace garam {
-namespace {
-
-constexpr Duration kOpenLogsPollInterval = Millis(1000);
-// A log that cannot be opened must not keep the others from being scrubbed.
-constexpr Duration kOpenLogsWaitMax = Millis(300'000);
-
-}  // namespace
 
 Scrubber::Scrubber(const Sweep::Env& env, const ScrubSchedule::Options& schedule)
-    : sweep_(env, [this] { Step(); }),
-      schedule_(schedule, sweep_.now()),
-      waits_until_(sweep_.now() + kOpenLogsWaitMax) {
+    : sweep_(env, [this] { Step(); }), schedule_(schedule, sweep_.now()) {
   sweep_.StepAt(schedule_.due());
 }
 
 void Scrubber::Step() {
-  // The first pass would skip the logs that are not open yet, and the next is an hour later.
-  if (sweep_.now() < waits_until_ && sweep_.is_opening()) {
-    return sweep_.StepAt(sweep_.now() + kOpenLogsPollInterval);
+  if (schedule_.WaitForLogs(sweep_.is_opening(), sweep_.now())) {
+    return sweep_.StepAt(schedule_.due());
   }
-  waits_until_ = {};
   Sweep::PartitionPtr partition;
   const auto group_from = [&](RaftGroupId lowest) {
     partition = sweep_.PartitionFrom(lowest);

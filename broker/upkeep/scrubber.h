@@ -22,7 +22,6 @@ class Scrubber {
 
   Sweep sweep_;
   ScrubSchedule schedule_;
-  MonoTime waits_until_;  // Until then, the first pass waits for logs that are being opened.
 };
 
 }  // namespace garam

@@ -25,6 +25,13 @@ using Call = storage::FakeFileSystem::Call;
 
 constexpr int kRecords = 12;
 
+// Each call except a read fails with `error` if its path contains `part`.
+storage::FakeFileSystem::FaultPlan FailWritesIn(std::string part, int error) {
+  return [part = std::move(part), error](Call call, const std::string& path) {
+    return call != Call::kRead && absl::StrContains(path, part) ? error : 0;
+  };
+}
+
 class DiskTest : public ::testing::Test {
  protected:
   // A topic on every node, with three segments and all in the files.
@@ -91,9 +98,7 @@ class DiskTest : public ::testing::Test {
   }
   void RestartWithFaultsIn(NodeId node, const std::string& directory, int error) {
     cluster().Kill(node);
-    cluster().files(node).SetFaults([=](Call call, const std::string& path) {
-      return call != Call::kRead && absl::StrContains(path, directory) ? error : 0;
-    });
+    cluster().files(node).SetFaults(FailWritesIn(directory, error));
     cluster().Start(node);
   }
   void RestartAndFailToOpen(NodeId node) {
@@ -414,13 +419,6 @@ TEST_F(DiskTest, AFullFollowerDeletesItsLogOnlyIfTheLeaderHasDeletedAllOfIt) {
   EXPECT_EQ(ErrcOf(ReadOn(node, start - 1)), Errc::kOffsetOutOfRange);
 }
 
-// No space in any folder whose path contains this.
-storage::FakeFileSystem::FaultPlan NoSpaceIn(std::string part) {
-  return [part = std::move(part)](Call call, const std::string& path) {
-    return call != Call::kRead && absl::StrContains(path, part) ? ENOSPC : 0;
-  };
-}
-
 // What others have stored is committed, and the leader shows where it ends; it must not send away
 // who asks for it, for that one would look for another offset.
 TEST_F(DiskTest, ALeaderThatHasNotWrittenWhatIsCommittedHasNothingYet) {
@@ -452,7 +450,7 @@ TEST_F(DiskTest, ALeaderThatHasNotWrittenWhatIsCommittedHasNothingYet) {
 TEST_F(DiskTest, AReplicaThatFindsTheDiskFullIsOpenedOnceItHasSpace) {
   Fill(3);
   const NodeId full = Follower();
-  cluster().files(full).SetFaults(NoSpaceIn("/late-0."));
+  cluster().files(full).SetFaults(FailWritesIn("/late-0.", ENOSPC));
   ASSERT_TRUE(cluster().CreateTopic("late"));
   auto in_sync = [&](size_t wanted) {
     return cluster().RunUntil([&] { return cluster().IsrOf("late").size() == wanted; }, 5000);
@@ -569,7 +567,7 @@ TEST_F(DiskTest, AReturningReplicaKeepsALogThatCouldNotBeRenamed) {
 TEST_F(DiskTest, AReplicaThatWasNeverOpenedForAFullDiskGoesWithItsTopic) {
   Fill(3);
   const NodeId full = Follower();
-  cluster().files(full).SetFaults(NoSpaceIn("/late-0."));
+  cluster().files(full).SetFaults(FailWritesIn("/late-0.", ENOSPC));
   ASSERT_TRUE(cluster().CreateTopic("late", {{"file.delete.delay.ms", "0"}}));
   std::optional<absl::Status> deleted;
   BrokerCore& any = cluster().core(cluster().LeaderOf("late"));
@@ -597,7 +595,7 @@ TEST_F(DiskTest, AFullDiskUnderTheMetadataLogEndsNoBroker) {
   };
   const NodeId full = controller();
   ASSERT_NE(full, kNoNode);
-  cluster().files(full).SetFaults(NoSpaceIn("/__cluster_metadata-0."));
+  cluster().files(full).SetFaults(FailWritesIn("/__cluster_metadata-0.", ENOSPC));
   cluster().CreateTopic("refused-or-made");
   ASSERT_TRUE(cluster().RunUntil([&] { return controller() != full && controller() != kNoNode; }));
   ASSERT_TRUE(cluster().CreateTopic("made"));

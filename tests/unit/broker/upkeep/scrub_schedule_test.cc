@@ -97,5 +97,18 @@ TEST_F(ScrubScheduleTest, GroupsThatGoAndComeAreNoTrouble) {
   EXPECT_EQ(Take(), std::nullopt);
 }
 
+TEST_F(ScrubScheduleTest, OnlyTheFirstPassWaitsForLogsThatAreBeingOpened) {
+  ASSERT_TRUE(schedule_.WaitForLogs(/*is_opening=*/true, now_ = schedule_.due()));
+  EXPECT_EQ(schedule_.due() - now_, Millis(1000));
+  EXPECT_FALSE(schedule_.WaitForLogs(/*is_opening=*/false, now_ = schedule_.due()));
+  EXPECT_FALSE(schedule_.WaitForLogs(/*is_opening=*/true, now_));
+  EXPECT_EQ(schedule_.due(), now_);
+}
+
+TEST_F(ScrubScheduleTest, TheWaitForLogsEndsAfterFiveMinutes) {
+  EXPECT_TRUE(schedule_.WaitForLogs(/*is_opening=*/true, now_ + Millis(299'999)));
+  EXPECT_FALSE(schedule_.WaitForLogs(/*is_opening=*/true, now_ + Millis(300'000)));
+}
+
 }  // namespace
 }  // namespace garam
