@@ -21,8 +21,8 @@ constexpr ErrorHint kErrorHints[] = {
     {ErrorCode::kInvalidTopicException,
      "A topic name consists of up to 249 ASCII letters, digits, dots, underscores and hyphens."},
     {ErrorCode::kInvalidReplicationFactor,
-     "A topic can have at most one replica per broker, and one broker must be up; `garam cluster "
-     "brokers` lists the brokers."},
+     "A partition needs at least one replica and a broker that is up, and has at most one replica "
+     "per broker; `garam cluster brokers` lists the brokers."},
     {ErrorCode::kInvalidPartitions,
      "The partition count can only increase; `garam topic describe` shows the partitions."},
     {ErrorCode::kInvalidConfig, "`garam config list --topic TOPIC --all` lists all settings."},
