@@ -120,7 +120,7 @@ void PutSeat(std::string& out, const std::optional<WitnessSeat>& seat) {
 }
 
 bool GetSeat(std::string_view& in, std::optional<WitnessSeat>& seat) {
-  if (in.empty()) return false;
+  if (in.empty() || static_cast<uint8_t>(in[0]) > 1) return false;
   const bool there = in[0] != 0;
   in.remove_prefix(1);
   if (!there) return true;
@@ -268,6 +268,7 @@ absl::StatusOr<Configuration> Configuration::Decode(std::string_view encoded) {
                                        !GetSeat(encoded, configuration.outgoing_witness))) {
     return Incomplete();
   }
+  if (format == kFormatWithWitness && !configuration.has_witness()) return Incomplete();
   if (!encoded.empty()) return Incomplete();
   return configuration;
 }

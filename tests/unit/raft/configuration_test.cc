@@ -84,6 +84,23 @@ TEST(Configuration, RefusesEveryTruncationAndAnyTrailingByte) {
   EXPECT_FALSE(Configuration::Decode(encoded + "x").ok());
 }
 
+TEST(Configuration, RejectsTheWitnessFormatWithoutAWitness) {
+  std::string encoded = Configuration{Nodes({1, 2}), {}, {}}.Encode();
+  encoded[0] = 2;
+  encoded.append(2, '\0');
+  EXPECT_EQ(ErrcOf(Configuration::Decode(encoded).status()), Errc::kCorruptRecord);
+}
+
+TEST(Configuration, RejectsAWitnessFlagAboveOne) {
+  Configuration configuration{Nodes({1, 2}), {}, {}};
+  const size_t flag_at = configuration.Encode().size();
+  configuration.witness = WitnessSeat{NodeId(3), Incarnation(1), kNoNode};
+  std::string encoded = configuration.Encode();
+  ASSERT_TRUE(Configuration::Decode(encoded).ok());
+  encoded[flag_at] = 2;
+  EXPECT_EQ(ErrcOf(Configuration::Decode(encoded).status()), Errc::kCorruptRecord);
+}
+
 TEST(Configuration, RefusesANewerFormatRatherThanGuess) {
   std::string encoded = Configuration{Nodes({1}), {}, {}}.Encode();
   encoded[0] = 3;
