@@ -46,6 +46,8 @@ absl::StatusOr<LogIndex> Core::Propose(Term expected_term, std::vector<LogEntry>
     RETURN_IF_ERROR(Configuration::Decode(entry.bytes.view()).status());
     new_members = true;
   }
+  // A batch's CRC does not cover its term, so an entry whose checksum does begins the term.
+  if (!has_entry_of_term() && entries.front().kind == EntryKind::kBatch) AppendNoop();
   const LogIndex first = last_index() + 1;
   for (LogEntry& entry : entries) {
     entry.index = last_index() + 1;

@@ -92,8 +92,8 @@ struct CoreOptions {
   // one that is down may have had more. Otherwise all must be there.
   bool unclean_election = false;
   size_t min_isr = 1;  // See Core::SetMinIsr.
-  // A new leader that already knows its whole log to be committed appends no no-op
-  // (docs/design/replication.md#elections-without-a-log-write).
+  // A new leader that already knows its whole log to be committed appends no no-op until its first
+  // batch (docs/design/replication.md#elections-without-a-log-write).
   bool may_omit_noop = false;
   Timing timing;
   size_t append_bytes_max = size_t{1} << 20;        // Payload of one Append; at least one entry.

@@ -20,8 +20,9 @@ std::string ParentOf(const std::string& dir) { return dir.substr(0, dir.rfind('/
 absl::Status PrepareFolder(const LogEnv& env, const std::string& dir, const LogIdentity& identity,
                            const std::vector<std::string>& names) {
   RETURN_IF_ERROR(ClaimFolder(env.fs, dir, identity));
+  const std::optional<TermCheck> check = TermCheck::Find(names);
   for (const std::string& name : names) {
-    if (!name.ends_with(kCleanedSuffix)) continue;
+    if (!name.ends_with(kCleanedSuffix) || (check && name == check->FileName())) continue;
     RETURN_IF_ERROR(env.fs.Remove(absl::StrCat(dir, "/", name)));
   }
   return CarryOutInstall(env.fs, env.kv, identity.group, dir);
@@ -119,6 +120,7 @@ Log::Log(const LogEnv& env, const LogIdentity& identity, std::string dir, const 
 
 void Log::Adopt(RecoveredLog found) {
   terms_ = std::make_shared<TermRows>(std::move(found.terms));
+  term_check_ = found.term_check;
   configurations_ = std::move(found.configurations);
   pending_starts_ = std::move(found.pending_starts);
   segments_ = std::move(found.segments);
@@ -235,6 +237,7 @@ absl::Status Log::Append(const LogEntry& entry, bool is_verified) {
   } else if (entry.kind == EntryKind::kSetLogStart) {
     pending_starts_.push_back(*LogStartRow::Decode(entry.index, entry.bytes.view()));
   }
+  if (frame.batch) UpdateTermCheck(entry);
   queue_.Append(segment.file, ends_.appended().at.position, bytes);
   segment.index->Note(ends_.appended().at, context_.options.index_interval_bytes);
   segment.modified_ms = context_.env.clock.WallMs();
@@ -256,6 +259,14 @@ absl::Status Log::Append(const LogEntry& entry, bool is_verified) {
                   entry.term});
   }
   return absl::OkStatus();
+}
+
+// The check changes for a log's first batch, after a truncation of the batch that it names, and for
+// a batch that begins a term, which only a leader of 0.2.0 writes.
+void Log::UpdateTermCheck(const LogEntry& batch) {
+  if (term_check_ && batch.index > term_check_->index && batch.term == active().last_term) return;
+  term_check_ = {batch.index, batch.term};
+  queue_.SetTermCheck(*term_check_);
 }
 
 void Log::BeginSegment(const SegmentHeader& header) {

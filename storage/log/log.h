@@ -61,6 +61,7 @@
 #include "storage/log/segment.h"
 #include "storage/log/segment_info.h"
 #include "storage/log/segment_install.h"
+#include "storage/log/term_check.h"
 #include "storage/log/write_pipeline.h"
 #include "storage/log/write_queue.h"
 
@@ -238,6 +239,7 @@ class Log {
                                     absl::FunctionRef<bool(const SegmentPoint&)> reached);
   absl::Status Append(const LogEntry& entry, bool is_verified);
   absl::Status CheckEntry(const LogEntry& entry) const;
+  void UpdateTermCheck(const LogEntry& batch);
   void BeginSegment(const SegmentHeader& header);
 
   // log.cc: the effects of a commit.
@@ -285,6 +287,7 @@ class Log {
 
   std::vector<SegmentPtr> segments_;  // Never empty after Adopt.
   std::shared_ptr<const TermRows> terms_ = std::make_shared<TermRows>();
+  std::optional<TermCheck> term_check_;  // Once the queued operations have run.
   ConfigurationRows configurations_;
   LogStartRows pending_starts_;
   LogIndex drop_before_;               // See DropBefore.

@@ -47,6 +47,13 @@ bool MayEndWithCopy(const RecoveredLog& log) {
          last.file->path().ends_with(SegmentFileName(last.header, /*taken=*/true));
 }
 
+// Whether the process stopped between replacing the term check and writing its batch. The earlier
+// check could then return after a power loss, and reject later batches.
+bool EndsBeforeTermCheck(const RecoveredLog& log) {
+  return log.term_check && !log.segments.empty() &&
+         log.segments.back()->end.index <= log.term_check->index;
+}
+
 }  // namespace
 
 absl::Status LogRecovery::Damaged(const std::string& path, int64_t position,
@@ -61,6 +68,7 @@ bool LogRecovery::BelowMark(const SegmentPoint& at) const {
 
 absl::StatusOr<std::vector<LogRecovery::Candidate>> LogRecovery::ListCandidates() {
   ASSIGN_OR_RETURN(std::vector<std::string> names, fs_.List(dir_));
+  found_.term_check = TermCheck::Find(names);
   std::vector<Candidate> candidates;
   for (const std::string& name : names) {
     if (name.ends_with(kGivenUpSuffix)) given_up_.push_back(absl::StrCat(dir_, "/", name));
@@ -171,7 +179,9 @@ bool LogRecovery::FrameFits(const Frame& frame, const Segment& segment,
   // Terms never go down: an older term behind a newer one is what an unsynced cut left behind.
   if (frame.term < segment.last_term) return false;
   if (BelowMark(at) && frame.term != found_.terms.TermAt(at.index)) return false;
-  return frame.batch || (HasPlaceInLog(frame) && frame.index == at.index);
+  if (!frame.batch) return HasPlaceInLog(frame) && frame.index == at.index;
+  return BelowMark(at) || !found_.term_check ||
+         found_.term_check->Allows(at.index, frame.term, segment.last_term);
 }
 
 // Below the mark the rows have it already.
@@ -379,8 +389,10 @@ absl::Status LogRecovery::Settle(const std::vector<Candidate>& cut) {
   const bool all_below_mark = found_.segments.empty() ||
                               (mark_ && found_.segments.back()->end.index == mark_->point.at.index);
   // What the process did before it died may be in the page cache only, names too.
-  if (!cut.empty() || !replaced_.empty() || !all_below_mark || MayEndWithCopy(found_))
+  if (!cut.empty() || !replaced_.empty() || !all_below_mark || MayEndWithCopy(found_) ||
+      EndsBeforeTermCheck(found_)) {
     RETURN_IF_ERROR(fs_.SyncDirectory(dir_));
+  }
   for (const std::shared_ptr<Segment>& segment : found_.segments) {
     const bool above_mark = !mark_ || segment->end.index > mark_->point.at.index;
     if (segment->sealed && !above_mark) continue;

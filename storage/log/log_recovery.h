@@ -26,12 +26,14 @@
 #include "storage/log/frame_scanner.h"
 #include "storage/log/log_rows.h"
 #include "storage/log/segment.h"
+#include "storage/log/term_check.h"
 
 namespace garam::storage {
 
 struct RecoveredLog {
   std::vector<std::shared_ptr<Segment>> segments;  // In order; empty for a new log.
   TermRows terms;
+  std::optional<TermCheck> term_check;
   ConfigurationRows configurations;
   std::optional<Offset> start;      // The persisted log start.
   TierStatePtr tier;                // The persisted one, or null.

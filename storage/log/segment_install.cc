@@ -11,6 +11,7 @@
 #include "storage/log/log_rows.h"
 #include "storage/log/segment.h"
 #include "storage/log/segment_check.h"
+#include "storage/log/term_check.h"
 
 namespace garam::storage {
 namespace {
@@ -216,6 +217,7 @@ absl::Status CarryOutInstall(FileSystem& fs, KvStore& kv, RaftGroupId group,
   RETURN_IF_ERROR(LogRows(kv, group).RemoveAll());
   ASSIGN_OR_RETURN(const std::set<std::string> incoming, ListIncoming(fs, dir));
   RETURN_IF_ERROR(RemoveOthers(fs, dir, manifest, incoming));
+  RETURN_IF_ERROR(RemoveTermChecks(fs, dir));
   RETURN_IF_ERROR(MoveIn(fs, dir, manifest, incoming));
   RETURN_IF_ERROR(MakeNext(fs, dir, manifest.next));
   RETURN_IF_ERROR(fs.SyncDirectory(dir));

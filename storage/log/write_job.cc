@@ -93,6 +93,9 @@ absl::Status WriteJob::RunOp(FileSystem& fs, KvStore& kv, const std::string& dir
       [[fallthrough]];
     case WriteOp::Kind::kRows:
       return kv.Write(op.rows, /*sync=*/true);
+    case WriteOp::Kind::kTermCheck:
+      *names_changed = true;
+      return ReplaceTermCheck(fs, dir, op.term_check);
   }
   return absl::OkStatus();
 }

@@ -19,6 +19,7 @@
 #include "storage/log/log_identity.h"
 #include "storage/log/log_rows.h"
 #include "storage/log/segment.h"
+#include "storage/log/term_check.h"
 
 namespace garam::storage {
 
@@ -35,6 +36,7 @@ struct WriteOp {
     kSyncNames,  // Makes durable which names there are.
     kRows,       // Writes `rows`, synced: what follows must not be seen without them.
     kRowsAfterSync,  // Syncs the dirty files and the changed names, and then is a kRows.
+    kTermCheck,      // Replaces the log's TermCheck with `term_check`.
   };
   Kind kind;
   std::shared_ptr<SegmentFile> file;
@@ -44,6 +46,7 @@ struct WriteOp {
   std::string from;
   std::shared_ptr<SegmentFile> replaced;
   KvBatch rows;
+  TermCheck term_check;
 };
 
 // The index of a segment that has got its footer.

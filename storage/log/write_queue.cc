@@ -42,6 +42,10 @@ void WriteQueue::Replace(FilePtr file, std::string from, FilePtr replaced) {
   op.replaced = std::move(replaced);
 }
 
+void WriteQueue::SetTermCheck(const TermCheck& check) {
+  Push(WriteOp::Kind::kTermCheck).term_check = check;
+}
+
 KvBatch& WriteQueue::Rows() { return Push(WriteOp::Kind::kRows).rows; }
 
 KvBatch& WriteQueue::RowsAfterSync() { return Push(WriteOp::Kind::kRowsAfterSync).rows; }

@@ -31,6 +31,7 @@ class WriteQueue {
   void Remove(FilePtr file);
   void GiveUp(FilePtr file);
   void Replace(FilePtr file, std::string from, FilePtr replaced);
+  void SetTermCheck(const TermCheck& check);
   // These return the operation's empty batch, which the caller fills at once.
   KvBatch& Rows();
   KvBatch& RowsAfterSync();

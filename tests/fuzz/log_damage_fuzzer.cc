@@ -12,7 +12,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/crc32c.h"
-#include "common/endian.h"
 #include "common/records/record_batch.h"
 #include "tests/fuzz/allocation_limit.h"
 #include "tests/fuzz/log_script.h"
@@ -26,7 +25,6 @@ namespace {
 constexpr size_t kFactor = 24;
 constexpr size_t kFixedBytes = size_t{3} << 20;
 constexpr size_t kDamagesMax = 16;
-constexpr size_t kTermAt = 12;
 
 enum class Damage : uint8_t {
   kFlipBit,
@@ -98,14 +96,9 @@ void DamageLog(Pieces& input, LogHarness& harness, Facts& facts) {
   facts.vouched = mark.has_value() ? mark->point.at.index : LogIndex(0);
 }
 
-// The term of a batch is under no checksum: above the mark, where nothing vouches for it, damage
-// may raise it.
-bool IsAsWritten(const LogEntry& found, const LogEntry& written, bool vouched) {
-  if (found.index != written.index || found.kind != written.kind) return false;
-  std::string bytes(found.bytes.view());
-  const bool raised = !vouched && found.kind == EntryKind::kBatch && found.term > written.term;
-  if (raised) StoreBigEndian<int32_t>(bytes.data() + kTermAt, written.term.value());
-  return bytes == written.bytes.view() && (raised || found.term == written.term);
+bool IsAsWritten(const LogEntry& found, const LogEntry& written) {
+  return found.index == written.index && found.kind == written.kind && found.term == written.term &&
+         found.bytes.view() == written.bytes.view();
 }
 
 void CheckEntries(LogHarness& harness, const Facts& facts) {
@@ -118,7 +111,6 @@ void CheckEntries(LogHarness& harness, const Facts& facts) {
             "the end of the log is lost");
   }
   for (LogIndex index = first; index <= last; index += 1) {
-    const bool vouched = index < facts.vouched;
     const auto entries = harness.ReadEntries(index, index);
     if (!entries.ok()) {
       // Damage that was not looked at, below the mark, may be in the way of what is above it.
@@ -129,7 +121,7 @@ void CheckEntries(LogHarness& harness, const Facts& facts) {
     const auto written = facts.written.find(index);
     Require(written != facts.written.end(), "an entry that was never written");
     Require(entries->size() == 1, "not the one entry", absl::StrCat(index.value()));
-    Require(IsAsWritten(entries->front(), written->second, vouched), "an entry has changed");
+    Require(IsAsWritten(entries->front(), written->second), "an entry has changed");
   }
 }
 

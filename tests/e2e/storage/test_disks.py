@@ -1,4 +1,6 @@
 """Brokers whose disks have rotted while they were down, or fail and stall under them."""
+import struct
+
 import pytest
 
 from support import syscalls
@@ -79,6 +81,32 @@ def test_a_flipped_byte_is_found_said_and_healed(three, where):
     aside = list(victim.data.glob(f"{TOPIC}-{partition}.*.damaged/{damaged.name}"))
     assert len(aside) == 1, "the files are kept"
     check_all_readable_through(three, VICTIM)
+
+
+def test_a_corrupt_leader_epoch_does_not_let_a_short_log_win_an_election(three):
+    three.create_topic(TOPIC, 1, 3)
+    three.wait_whole(TOPIC, 1)
+    leader, victim, other = (three[node] for node in three.replicas(TOPIC)[0])
+
+    def append(numbers):
+        with three.connect_leader(TOPIC, 0) as connection:
+            for number in numbers:
+                assert connection.produce(TOPIC, 0, wire.batch([b"record %d." % number])).error == wire.NONE
+
+    append(range(10))
+    eventually(lambda: any(b"record 9." in path.read_bytes() for path in segments(victim, 0)), 30, "it is replicated")
+    victim.kill()
+    append(range(10, 20))
+    leader.kill()
+    other.kill()
+    [segment] = segments(victim, 0)
+    last_batch = segment.read_bytes().rindex(struct.pack(">qi", 9, len(wire.batch([b"record 9."])) - 12))
+    flip_a_byte(segment, last_batch + 15)
+    victim.start()
+    other.start()
+    eventually(lambda: TOPIC in three.metadata().topics, 30, "a broker knows the topic")
+    read = [record.value for one in three.read_partition(TOPIC, 0) for record in wire.records(one)]
+    assert read == [b"record %d." % number for number in range(20)]
 
 
 def test_a_reader_that_meets_damage_is_never_given_it(three):

@@ -395,6 +395,22 @@ def test_a_rolling_upgrade_and_rollback(make_cluster, release, tmp_path):
 
 
 @pytest.mark.long
+@pytest.mark.parametrize("release", RELEASES)
+def test_a_record_that_a_release_wrote_between_two_crashes_survives(make_cluster, release):
+    """A leader of 0.2.0 begins its epoch with a batch, which must not count as a corrupt leader epoch."""
+    programs = [None, broker_of(release), None]
+    cluster = make_cluster(1, {"garam.journal.min.logs": 0}).start()
+    # The log's durable end is not recorded without a flush.
+    cluster.create_topic("orders", 1, 1, {"flush.messages": "1000", "flush.ms": "3600000"})
+    for number, program in enumerate(programs):
+        cluster[1].kill()
+        cluster[1].program = program
+        cluster.start()
+        produce(cluster, "orders", str(number))
+    assert stored(cluster, "orders") == ["0", "1", "2"]
+
+
+@pytest.mark.long
 def test_a_topic_with_two_replicas_gets_a_witness_after_the_upgrade(make_cluster):
     released = broker_of(FIRST_RELEASE)
     cluster = make_cluster()

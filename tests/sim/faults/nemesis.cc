@@ -235,8 +235,9 @@ void Nemesis::Rot(SimNode& node) {
 // Below the durable mark: above it, damage and a torn tail look the same.
 void Nemesis::FlipIn(SimNode& node, RaftGroupId group, const std::string& dir) {
   const auto mark = storage::LogRows(node.kv(), group).LoadMark();
-  const auto names = node.files().List(dir);
+  auto names = node.files().List(dir);
   if (!mark.ok() || !*mark || !names.ok()) return;
+  std::erase_if(*names, [](const std::string& name) { return name.ends_with(".cleaned"); });
   const std::string path = absl::StrCat(dir, "/", (*names)[world_.Below(names->size())]);
   if (!path.ends_with(".log")) return;
   const std::string content = node.files().Content(path);

@@ -50,10 +50,17 @@ TEST_F(OmittedNoopTest, TheSuccessorInAnIdleGroupKnowsTheCommitIndexAtOnce) {
   Commit(kA, "a");
   KillA();
   EXPECT_TRUE(core(kB).confirmed());
-  EXPECT_EQ(core(kB).last_index(), LogIndex(1));
-  EXPECT_EQ(core(kB).commit_index(), LogIndex(1));
+  EXPECT_EQ(core(kB).last_index(), LogIndex(2));
+  EXPECT_EQ(core(kB).commit_index(), LogIndex(2));
   Commit(kB, "b");
-  EXPECT_EQ(core(kC).commit_index(), LogIndex(2));
+  EXPECT_EQ(core(kC).commit_index(), LogIndex(4));
+}
+
+TEST_F(OmittedNoopTest, OnlyTheFirstBatchOfATermFollowsANoop) {
+  MakeIdle();
+  EXPECT_EQ(cluster().Propose(kA, "a").value(), LogIndex(2));
+  EXPECT_EQ(cluster().Propose(kA, "b").value(), LogIndex(3));
+  EXPECT_EQ(core(kA).tail().Copy(LogIndex(1), 1).front().kind, EntryKind::kNoop);
 }
 
 TEST_F(OmittedNoopTest, RepeatedTransfersLeaveTheLogUnchanged) {
@@ -64,7 +71,7 @@ TEST_F(OmittedNoopTest, RepeatedTransfersLeaveTheLogUnchanged) {
                  [&](Core& old) { EXPECT_TRUE(old.Transfer(next, now()).ok()); });
     cluster().RunFor(Millis(50));
     ASSERT_EQ(cluster().Leader(), next);
-    EXPECT_EQ(core(next).last_index(), LogIndex(1));
+    EXPECT_EQ(core(next).last_index(), LogIndex(2));
   }
 }
 
@@ -75,7 +82,7 @@ TEST_F(OmittedNoopTest, ASuccessorThatHasMissedTheCommitAppendsANoop) {
   ASSERT_EQ(core(kB).commit_index(), LogIndex(0));
   KillA();
   EXPECT_TRUE(core(kB).has_entry_of_term());
-  EXPECT_EQ(core(kB).commit_index(), LogIndex(2));
+  EXPECT_EQ(core(kB).commit_index(), LogIndex(3));
 }
 
 TEST_F(OmittedNoopTest, ASuccessorAppendsANoopIfAnotherTermCameBetween) {
@@ -93,7 +100,7 @@ TEST_F(OmittedNoopTest, AReturningReplicaDropsTheEntriesThatTheLeaderLacks) {
   KillAWithAnUnsentEntry();
   ASSERT_FALSE(core(kB).has_entry_of_term());
   cluster().Restart(kA);
-  ASSERT_EQ(core(kA).last_index(), LogIndex(2));
+  ASSERT_EQ(core(kA).last_index(), LogIndex(3));
   cluster().AnnounceRestarted(kA);
   cluster().AnnounceUp(kA);
   cluster().RunFor(Millis(50));
@@ -108,7 +115,7 @@ TEST_F(OmittedNoopTest, TheLeadershipIsConfirmedOnlyWithACommittedEntryOfTheTerm
   cluster().Do(kB, [&](Core& b) { EXPECT_TRUE(b.AskStillLeader(now()).ok()); });
   cluster().Run();
   EXPECT_TRUE(core(kB).has_entry_of_term());
-  ASSERT_EQ(core(kB).commit_index(), LogIndex(1));
+  ASSERT_EQ(core(kB).commit_index(), LogIndex(2));
   // C has responded to the question, but has not stored the no-op.
   EXPECT_EQ(core(kB).progress().at(kC).round, 1u);
   EXPECT_EQ(cluster().confirmed_round(kB), 0u);

@@ -126,8 +126,9 @@ class LogCompactionTest : public LogFixture {
   // Whether there is a file that has no place in the log.
   bool LeftOver() {
     const std::vector<std::string> names = *fs_.List(kDir);
-    return std::any_of(names.begin(), names.end(),
-                       [](const std::string& name) { return name.ends_with(kCleanedSuffix); });
+    return std::ranges::any_of(names, [](const std::string& name) {
+      return name.ends_with(kCleanedSuffix) && !TermCheck::FromFileName(name);
+    });
   }
   std::map<std::string, std::string> Values() { return ValuesOf(Records()); }
 

@@ -127,6 +127,17 @@ class LogInstallTest : public LogFixture {
   std::set<LogIndex> fetched_;
 };
 
+// The follower's term check does not hold for the copy, in which batches begin terms.
+TEST_F(LogInstallTest, ACopyOpensWholeAfterItsRowsAreLost) {
+  MakeLeader();
+  MakeFollower();
+  ASSERT_TRUE(Become().ok());
+  Crash();
+  kv_.Wipe();
+  Open();
+  ExpectLikeLeader();
+}
+
 TEST_F(LogInstallTest, AManifestComesThroughItsBytesUnchangedAndDamageIsSeen) {
   MakeLeader();
   ASSERT_EQ(manifest_.segments.size(), 3u);

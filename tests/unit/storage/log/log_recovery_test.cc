@@ -89,11 +89,7 @@ TEST_F(LogRecoveryTest, AFlippedBitAnywhereAboveTheMarkCutsTheLogThere) {
     fs_.SetContent(path, whole);
     fs_.FlipBit(path, at, static_cast<int>(at % 8));
     Open();
-    // A term may rise unnoticed: no checksum covers it, and nothing vouches for what it was.
-    const bool term_bits = at >= kept + 12 && at < kept + 16;
-    if (!term_bits) {
-      ASSERT_THAT(Payloads(), ElementsAre("a")) << "bit flipped at " << at;
-    }
+    ASSERT_THAT(Payloads(), ElementsAre("a")) << "bit flipped at " << at;
     Drop();
   }
 }
