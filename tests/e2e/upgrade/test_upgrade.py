@@ -395,7 +395,7 @@ def test_a_rolling_upgrade_and_rollback(make_cluster, release, tmp_path):
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("release", RELEASES)
+@pytest.mark.parametrize("release", RELEASES_SINCE_0_2)
 def test_a_record_that_a_release_wrote_between_two_crashes_survives(make_cluster, release):
     """A leader of 0.2.0 begins its epoch with a batch, which must not count as a corrupt leader epoch."""
     programs = [None, broker_of(release), None]
