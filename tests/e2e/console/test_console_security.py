@@ -31,9 +31,9 @@ def admin(security):
     return Api(security.cluster[1], secure.ADMIN)
 
 
-def open_as(page, security, user, link, password=None):
+def open_as(page, security, user, link):
     page.goto(page_url(security.cluster[1], link))
-    browser.log_in(page, user, password)
+    browser.log_in(page, user)
 
 
 def submit(page, label):
@@ -103,7 +103,8 @@ def test_a_user_without_rights_can_check_only_its_own_access(security, admin):
 
 
 def test_the_login_form_takes_a_password_or_a_token(security, page):
-    open_as(page, security, "alice", "#/security?tab=check", "wrong")
+    page.goto(page_url(security.cluster[1], "#/security?tab=check"))
+    browser.submit_login(page, "alice", "wrong")
     expect(page.get_by_role("alert")).to_have_text("The user name or the password is wrong.")
     browser.screenshots(page, "login")
     browser.log_in(page, "alice")

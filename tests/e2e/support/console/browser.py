@@ -61,11 +61,16 @@ def new_context(chromium, problems, **options):
     return context
 
 
-def log_in(page, user, password=None):
-    """Fills in the login form."""
+def submit_login(page, user, password=None):
     page.get_by_label("User", exact=True).fill(user)
     page.get_by_label("Password", exact=True).fill(secure.password_of(user) if password is None else password)
     page.get_by_role("button", name="Log in", exact=True).click()
+
+
+def log_in(page, user, password=None):
+    """Waits until the login form is gone, because other pages have fields with the same labels."""
+    submit_login(page, user, password)
+    page.locator("form.login").wait_for(state="detached")
 
 
 def shown_command(page):
