@@ -460,6 +460,8 @@ class LogCompactionCrashTest : public LogCompactionTest {
   void Fill(SeededRandom& random) {
     PlanFromEnd();
     term_ = term_ + 1;
+    // A leader of 0.2.0 can omit the no-op. With it, recovery checks the batches of several terms.
+    if (random.Below(2) == 0) Write({Private(EntryKind::kNoop)});
     for (size_t i = random.Below(60) + 1; i > 0; --i) {
       std::vector<KeyedRecord> records;
       for (size_t count = random.Below(3) + 1; count > 0; --count) {
