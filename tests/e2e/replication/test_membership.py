@@ -7,7 +7,7 @@ import kafka
 import pytest
 
 from support import garam_tools, kafka_tools, ledger, two_replicas
-from support.cluster import eventually
+from support.cluster import PATIENCE, eventually
 from support.writer import Writers
 from tools.cluster.ports import HOST, free_ports
 
@@ -179,7 +179,8 @@ def test_the_first_response_of_a_restarted_broker_has_a_topic_that_was_created_m
             return connection.metadata([topic])
 
     errors = []
-    for topic in ("first", "second", "third"):
+    while len(errors) < (3 if 0 in errors else 3 * PATIENCE):
+        topic = f"created-{len(errors)}"
         three[3].kill()
         two_replicas.create(three, topic, [1, 2])
         begin = time.monotonic()
