@@ -28,6 +28,14 @@ const RemoteSegment* FindSegment(std::span<const RemoteSegment> segments, Offset
   return found == segments.end() ? nullptr : &*found;
 }
 
+const RemoteSegment* FindSuccessor(std::span<const RemoteSegment> segments, Offset offset) {
+  const RemoteSegment* const first = FindSegment(segments, offset);
+  if (first == nullptr) return nullptr;
+  const auto found =
+      std::ranges::find_if(segments, [first](const auto& one) { return one.base >= first->end; });
+  return found == segments.end() ? nullptr : &*found;
+}
+
 absl::Status PartitionObjects::ForEachSegment(Offset offset, size_t page_keys, Visit visit) const {
   std::string after = prefix_ + NameAfter(offset);
   for (;; page_keys = ObjectStore::kPageKeysMax) {
@@ -47,17 +55,16 @@ absl::Status PartitionObjects::ForEachSegment(Offset offset, size_t page_keys, V
 absl::StatusOr<std::vector<RemoteSegment>> PartitionObjects::ListSegments(
     const TierState& state, Offset offset, size_t page_keys, const TermRows* later_epochs) const {
   std::vector<RemoteSegment> segments;
-  bool has_offset = false;
   RETURN_IF_ERROR(ForEachSegment(
       offset, page_keys, [&](const RemoteSegment& segment, int64_t size, bool is_page_end) {
         if (size == segment.object_bytes() && BelongsTo(segment, state) &&
             (later_epochs == nullptr || IsOfHistory(segment, *later_epochs))) {
           segments.push_back(segment);
-          has_offset |= segment.base <= offset;
         }
+        if (segment.end > state.end) return false;
         // An overlapping segment on the next page may have the offset.
-        const bool is_enough = has_offset || segments.size() >= ObjectStore::kPageKeysMax;
-        return segment.end <= state.end && !(is_page_end && is_enough);
+        return !is_page_end || (FindSuccessor(segments, offset) == nullptr &&
+                                segments.size() < ObjectStore::kPageKeysMax);
       }));
   return segments;
 }

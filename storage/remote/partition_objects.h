@@ -30,6 +30,8 @@ bool BelongsTo(const RemoteSegment& segment, const TierState& state);
 
 // The first of `segments` that has `offset`, or null. They are in the order of their names.
 const RemoteSegment* FindSegment(std::span<const RemoteSegment> segments, Offset offset);
+// The first of `segments` that begins at or after the end of that one, or null.
+const RemoteSegment* FindSuccessor(std::span<const RemoteSegment> segments, Offset offset);
 
 class PartitionObjects {
  public:
@@ -41,8 +43,9 @@ class PartitionObjects {
   // request is limited to `page_keys`.
   using Visit = absl::FunctionRef<bool(const RemoteSegment&, int64_t size, bool is_page_end)>;
   absl::Status ForEachSegment(Offset offset, size_t page_keys, Visit visit) const;
-  // About one page of the segments of `state` that end above `offset`. It omits an object whose
-  // size is wrong, or that is not of the history with `later_epochs`, unless those are null.
+  // About one page of the segments of `state` that end above `offset`. A short page is continued
+  // if FindSuccessor finds nothing in it. The result omits an object whose size is wrong, or that
+  // is not of the history with `later_epochs`, unless those are null.
   absl::StatusOr<std::vector<RemoteSegment>> ListSegments(
       const TierState& state, Offset offset, size_t page_keys,
       const TermRows* later_epochs = nullptr) const;

@@ -114,6 +114,12 @@ TEST(FixedSeedsTest, AMachineWithUnsyncedLogsStaysOnAfterAStop) {
   EXPECT_EQ(sim::Run(*Options::Draw(33657, "shares"), false).failure, "");
 }
 
+// In this seed an uncommitted upload of a compacted segment sorts before the committed objects.
+TEST(FixedSeedsTest, AnUncommittedUploadDoesNotShortenTheRetention) {
+  SetLogLevel(LogLevel::kOff);
+  EXPECT_EQ(sim::Run(*Options::Draw(1214963972, "tiered-changes"), false).failure, "");
+}
+
 // The sums show that the schedules reach read-only replicas and recoveries.
 TEST(FixedSeedsTest, AClusterSurvivesTheLossOfAMajority) {
   SetLogLevel(LogLevel::kOff);

@@ -11,6 +11,7 @@
 namespace garam {
 namespace {
 
+using storage::RemoteSegment;
 using storage::SegmentInfo;
 using storage::TierState;
 
@@ -29,6 +30,19 @@ int64_t UploadedLocalBytes(const TierState& state, LocalSegments local) {
     if (HasRecordsIn(segment, state.local_start, state.end)) bytes += segment.size_bytes;
   }
   return bytes;
+}
+
+// An upper bound of the bytes below `offset`, or nothing if `listed` ends too early. Compacted
+// segments differ between replicas, and an object may remain from an upload that was not committed.
+// Its end position is then not the log's. Every upload begins at a committed position, however.
+std::optional<int64_t> PositionOf(Offset offset, std::span<const RemoteSegment> listed) {
+  int64_t position = 0;
+  for (const RemoteSegment& segment : listed) {
+    position =
+        std::max(position, segment.end <= offset ? segment.end_position() : segment.position);
+    if (segment.base >= offset) return position;
+  }
+  return std::nullopt;
 }
 
 }  // namespace
@@ -72,7 +86,7 @@ const SegmentInfo* NextUpload(LocalSegments local, const TierState& state, Offse
   return is_due ? next : nullptr;
 }
 
-std::optional<TierState> AfterUpload(TierState state, const storage::RemoteSegment& segment,
+std::optional<TierState> AfterUpload(TierState state, const RemoteSegment& segment,
                                      const TermRows& terms) {
   if (state.mode != TierState::Mode::kOn || state.generation != segment.generation ||
       state.end_position != segment.position || segment.base > state.end ||
@@ -92,8 +106,8 @@ std::optional<TierState> AfterUpload(TierState state, const storage::RemoteSegme
   return state;
 }
 
-Offset CoveredUntil(const std::vector<storage::RemoteSegment>& listed, Offset from) {
-  while (const storage::RemoteSegment* segment = storage::FindSegment(listed, from)) {
+Offset CoveredUntil(const std::vector<RemoteSegment>& listed, Offset from) {
+  while (const RemoteSegment* segment = storage::FindSegment(listed, from)) {
     from = segment->end;
   }
   return from;
@@ -116,7 +130,7 @@ TierState WithoutLocalUploads(TierState state, LocalSegments local) {
 }
 
 std::vector<SegmentInfo> RemoteOnlySegments(const TierState& state,
-                                            std::span<const storage::RemoteSegment> listed,
+                                            std::span<const RemoteSegment> listed,
                                             LocalSegments local) {
   const int64_t local_position = state.end_position - UploadedLocalBytes(state, local);
   std::vector<SegmentInfo> segments;
@@ -138,7 +152,8 @@ std::vector<SegmentInfo> RemoteOnlySegments(const TierState& state,
       std::ranges::upper_bound(local, state.local_start, {}, &SegmentInfo::next_offset);
   const Offset only_remote_end =
       first == local.end() ? state.local_start : std::min(state.local_start, first->base_offset);
-  for (const storage::RemoteSegment& segment : listed) {
+  for (auto rest = listed; !rest.empty(); rest = rest.subspan(1)) {
+    const RemoteSegment& segment = rest.front();
     if (segment.end > only_remote_end) break;
     if (segment.end <= next) continue;
     if (segment.base > next) {
@@ -146,10 +161,19 @@ std::vector<SegmentInfo> RemoteOnlySegments(const TierState& state,
       if (storage::FindSegment(listed, next) != nullptr) continue;
       add(segment.base, segment.position, state.remote_time_ms);
     }
-    add(segment.end, segment.end_position(), segment.time_ms);
+    add(segment.end, PositionOf(segment.end, rest).value_or(local_position), segment.time_ms);
   }
   if (next < only_remote_end) add(only_remote_end, local_position, state.remote_time_ms);
   return segments;
+}
+
+int64_t RemoteBytes(const TierState& state, std::span<const RemoteSegment> listed) {
+  if (state.start >= state.end || listed.empty()) return 0;
+  int64_t position = listed.front().position;
+  for (const RemoteSegment& segment : listed) {
+    if (segment.base <= state.start) position = std::max(position, segment.position);
+  }
+  return std::max<int64_t>(0, state.end_position - position);
 }
 
 Offset MarkedStart(std::span<const storage::StartMarker> markers, const TermRows& epochs,

@@ -55,10 +55,15 @@ storage::TierState WithoutLocalUploads(storage::TierState state, LocalSegments l
 
 // The segments that are only remote, for DecideRetention. `listed` has the first of them, or none.
 // One element stands for each run of unlisted segments, so it is deleted only if all of them may
-// be. Its time is the latest of all remote segments, because timestamps can be in any order.
+// be. Its time is the latest of all remote segments, because timestamps can be in any order. Its
+// bytes count for the element before it, because only the next object shows where that one ends.
 std::vector<storage::SegmentInfo> RemoteOnlySegments(const storage::TierState& state,
                                                      std::span<const storage::RemoteSegment> listed,
                                                      LocalSegments local);
+
+// The size of the uploaded segments. `listed` has the first of them; without any, the result is 0.
+int64_t RemoteBytes(const storage::TierState& state,
+                    std::span<const storage::RemoteSegment> listed);
 
 // The offset below which the leaders before `term` may delete this log's objects, as their markers
 // show. A leader spares the records of later epochs.

@@ -38,7 +38,7 @@ void TierLeader::FollowState() {
   if (before == nullptr || before->mode != mode() || before->generation != state_->generation) {
     uploader_.reset();
     cleaner_.reset();
-    oldest_.reset();
+    oldest_.clear();
     listed_start_.reset();
     if (mode() != Mode::kOff)
       cleaner_.emplace(context_, writer_, [this] { StepAll(context_.now()); });
@@ -57,8 +57,7 @@ void TierLeader::StepAll(MonoTime when) {
     uploader_->ObserveBacklog();
     if (uploader_->backlog().is_waiting()) poll_.ArmNoLaterThan(context_.now() + kTierPollInterval);
   }
-  const bool has_remote = mode() == Mode::kOn && oldest_ && state_->start < state_->end;
-  size_bytes_.Set(has_remote ? std::max<int64_t>(0, state_->end_position - oldest_->position) : 0);
+  size_bytes_.Set(mode() == Mode::kOn ? RemoteBytes(*state_, oldest_) : 0);
 }
 
 // The commit of a proposed state causes the next step.
@@ -130,11 +129,14 @@ std::vector<storage::SegmentInfo> TierLeader::RemoteOnly(
 // Without a listing, the retention can delete the remote segments only together.
 void TierLeader::ApplyRetention() {
   if (mode() != Mode::kOn) return writer_.ApplyRetention({});
-  // Objects that were missing from the listing may have been put back.
-  if (!oldest_ || oldest_->base > state_->start) listed_start_.reset();
+  // Objects that the listing lacked may have been uploaded or put back since.
+  const storage::RemoteSegment* const successor = storage::FindSuccessor(oldest_, state_->start);
+  if (CoveredUntil(oldest_, state_->start) < (successor ? successor->base : state_->end)) {
+    listed_start_.reset();
+  }
   const bool knows_oldest = listed_start_ == state_->start;
   const std::vector<storage::SegmentInfo> remote =
-      RemoteOnly(knows_oldest ? std::span(&*oldest_, 1) : std::span<storage::RemoteSegment>());
+      RemoteOnly(knows_oldest ? oldest_ : std::span<storage::RemoteSegment>());
   writer_.ApplyRetention(remote);
   // If the first segment has expired, the next listing shows how many follow it.
   is_retention_due_ = state_->has_remote_only() && (!knows_oldest || writer_.HasUncommittedStart());
@@ -174,7 +176,7 @@ void TierLeader::ListOldest() {
         const std::vector<storage::RemoteSegment>& listed = listing->segments;
         writer_.ApplyRetention(RemoteOnly(listed));
         // The next page may have expired too.
-        is_retention_due_ = !listed.empty() && writer_.LatestStart() == listed.back().end &&
+        is_retention_due_ = !listed.empty() && writer_.LatestStart() > state->start &&
                             listed.back().end < state_->local_start;
       });
 }
@@ -182,7 +184,14 @@ void TierLeader::ListOldest() {
 // While the oldest object is missing, each step lists again.
 void TierLeader::OnOldestListed(Offset start, const Listing& listing) {
   listed_start_ = listing.gap_error.ok() ? std::optional(start) : std::nullopt;
-  oldest_ = listing.segments.empty() ? std::nullopt : std::optional(listing.segments.front());
+  const std::vector<storage::RemoteSegment>& listed = listing.segments;
+  const storage::RemoteSegment* const successor = storage::FindSuccessor(listed, start);
+  const bool has_start = storage::FindSegment(listed, start) != nullptr;
+  oldest_.clear();
+  for (const storage::RemoteSegment& segment : listed) {
+    oldest_.push_back(segment);
+    if (!has_start || &segment == successor) break;
+  }
   if (!listing.gap_error.ok()) OnObjectMissing();
   StepAll(context_.now());
 }

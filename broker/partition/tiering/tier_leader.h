@@ -59,8 +59,9 @@ class TierLeader {
   storage::TierStatePtr state_;  // The committed state that the following members belong to.
   std::optional<RemoteCleaner> cleaner_;
   std::optional<SegmentUploader> uploader_;
-  // The first remote segment, which spares most retention checks a listing.
-  std::optional<storage::RemoteSegment> oldest_;
+  // The first remote segment and those up to its successor. They spare most retention checks a
+  // listing.
+  std::vector<storage::RemoteSegment> oldest_;
   std::optional<Offset> listed_start_;  // The log start offset for which `oldest_` was listed.
   bool is_retention_due_ = false;
   bool has_tried_disabling_ = false;

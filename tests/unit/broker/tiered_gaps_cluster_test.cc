@@ -144,6 +144,19 @@ TEST_F(TieredGapsTest, TheRetentionDeletesObjectsThatWereMissingFromTheLeadersFi
   ExpectRecords(LogStart(), 80);
 }
 
+TEST_F(TieredGapsTest, TheSizeLimitAppliesOnceTheObjectsAfterTheFirstArePutBack) {
+  Start();
+  Write(80);
+  AwaitLocalStart(64);
+  Remove(4, 60);
+  ChangeLeader();
+  PutBack();
+  Alter({{"retention.bytes", "16000"}});
+  RunFor(2000);
+  EXPECT_GT(LogStart(), 4);
+  EXPECT_LT(LogStart(), 60);
+}
+
 TEST_F(TieredGapsTest, TheRemoteSizeIncludesSegmentsThatAreUploadedAgain) {
   StartWithoutTheOldestObjects();
   for (int step = 0; step < 300; ++step) {

@@ -165,6 +165,19 @@ TEST(PartitionObjectsTest, AListingHasOnlyTheSegmentsOfTheState) {
               ::testing::ElementsAre(SampleSegment(25, 40, 5)));
 }
 
+TEST(PartitionObjectsTest, AListingReachesTheSuccessorOfItsFirstSegment) {
+  FakeObjectStore::Bucket bucket;
+  FakeObjectStore store(bucket);
+  for (const RemoteSegment& segment :
+       {SampleSegment(10, 15), SampleSegment(10, 18), SampleSegment(15, 25)}) {
+    bucket.objects["p/" + NameOf(segment)] = std::string(15, 'x');
+  }
+  const auto listed =
+      PartitionObjects(store, "p/").ListSegments(SampleState(), Offset(10), /*page_keys=*/2);
+  ASSERT_THAT(listed, IsOk());
+  EXPECT_THAT(FindSuccessor(*listed, Offset(10)), ::testing::Pointee(SampleSegment(15, 25)));
+}
+
 TEST(PartitionObjectsTest, AMissingObjectCostsOneMoreRequest) {
   FakeObjectStore::Bucket bucket;
   FakeObjectStore store(bucket);

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
+
 namespace garam {
 namespace {
 
@@ -139,8 +141,9 @@ TEST(TierDecisionsTest, TheRetentionEqualsThatOfALocalLog) {
       for (const RetentionLimits limits :
            {RetentionLimits{500 * n, -1}, RetentionLimits{-1, 50 * n}}) {
         const int64_t exact = StartWith(LocalTens(0, 8), limits);
-        const int64_t expected =
-            exact >= 50 ? exact : std::min(exact, 10 * static_cast<int64_t>(listed));
+        // Only the next object confirms the size of the last listed one.
+        const int64_t known = static_cast<int64_t>(listed) - (limits.bytes >= 0 && listed > 0);
+        const int64_t expected = exact >= 50 ? exact : std::min(exact, 10 * known);
         EXPECT_EQ(StartWith(segments, limits), expected) << listed << " listed, limit " << n;
       }
     }
@@ -174,8 +177,62 @@ TEST(TierDecisionsTest, MissingObjectsNeverIncreaseWhatTheRetentionDeletes) {
 TEST(TierDecisionsTest, TheSizeLimitDeletesMissingSegmentsBeforeTheNextObject) {
   const std::vector<SegmentInfo> segments = WithLocal(
       TensState(50, 70), std::vector{RemoteTen(0), RemoteTen(3), RemoteTen(4)}, LocalTens(5, 8));
-  EXPECT_EQ(StartWith(segments, {-1, 601}), 10);
+  EXPECT_EQ(StartWith(segments, {-1, 601}), 0);
   EXPECT_EQ(StartWith(segments, {-1, 600}), 30);
+}
+
+// Another replica has compacted the offsets [0, end) into 20 bytes, and its upload was not
+// committed.
+RemoteSegment UncommittedMerge(int64_t end) {
+  RemoteSegment merged = RemoteTen(0);
+  merged.end = Offset(end);
+  merged.segment_bytes = 20;
+  return merged;
+}
+
+// The start offsets cross the uncommitted object, and each prefix of the listing is a page.
+TEST(TierDecisionsTest, AnUncommittedUploadNeverIncreasesWhatTheRetentionDeletes) {
+  for (int64_t end = 5; end <= 70; end += 5) {
+    for (int first = 0; first < 5; ++first) {
+      TierState state = TensState(50, 70);
+      state.start = Offset(10 * first);
+      std::vector<RemoteSegment> all;
+      for (int64_t n = first; n < 7; ++n) all.push_back(RemoteTen(n));
+      if (Offset(end) > state.start) all.push_back(UncommittedMerge(end));
+      std::ranges::sort(all, {}, [](const RemoteSegment& one) { return NameOf(one); });
+      for (size_t listed = 0; listed <= all.size(); ++listed) {
+        const auto segments = WithLocal(state, std::span(all).first(listed), LocalTens(5, 8));
+        for (int64_t bytes = 0; bytes <= 900; bytes += 50) {
+          const int64_t start = StartWith(segments, {-1, bytes});
+          const int64_t exact = StartWith(LocalTens(first, 8), {-1, bytes});
+          SCOPED_TRACE(::testing::Message() << "end " << end << ", first " << first << ", listed "
+                                            << listed << ", limit " << bytes);
+          EXPECT_TRUE(start == 0 || 900 - 10 * start >= bytes) << start;
+          EXPECT_TRUE(listed < all.size() || start >= exact) << start;
+        }
+      }
+    }
+  }
+}
+
+// A lost history had compacted its segments further, so all its positions are lower.
+TEST(TierDecisionsTest, TheHighestPositionOfAnOffsetCounts) {
+  std::vector<RemoteSegment> listed;
+  for (int64_t n = 0; n < 5; ++n) {
+    RemoteSegment& lost = listed.emplace_back(RemoteTen(n));
+    lost.position = 10 * n;
+    lost.segment_bytes = 10;
+    listed.push_back(RemoteTen(n));
+  }
+  EXPECT_EQ(StartWith(WithLocal(TensState(50, 70), listed, LocalTens(5, 8)), {-1, 701}), 10);
+}
+
+TEST(TierDecisionsTest, TheRemoteSizeOmitsDeletedSegmentsThatAnUncommittedUploadHas) {
+  TierState state = TensState(50, 70);
+  state.start = Offset(20);
+  EXPECT_EQ(RemoteBytes(state, std::vector{UncommittedMerge(30), RemoteTen(2), RemoteTen(3)}), 500);
+  EXPECT_EQ(RemoteBytes(state, std::vector{RemoteTen(3), RemoteTen(4)}), 400);
+  EXPECT_EQ(RemoteBytes(state, {}), 0);
 }
 
 TEST(TierDecisionsTest, AnOverlappingObjectGivesTheTimeOfTheOffsetsThatOnlyItHas) {
