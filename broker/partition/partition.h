@@ -226,7 +226,7 @@ class Partition {
   // still being read from the log: ask again.
   virtual absl::StatusOr<std::vector<ActiveProducer>> Producers() const = 0;
   // Drops the records below `before`; kHighWatermark: all that are visible. `done` gets the log
-  // start once a majority has dropped them. It is no error if they are gone already.
+  // start once the deletion is committed. It is no error if they are gone already.
   // kOffsetOutOfRange.
   static constexpr Offset kHighWatermark{-1};
   virtual void DeleteRecords(Offset before, MonoTime deadline,

@@ -365,6 +365,7 @@ void PartitionWriter::OnProgress() {
   if (needs_hung_disk_ && !needed_hung_disk) {
     Fail(MakeError(Errc::kTimedOut, "the leader's disk hangs; the record may still be committed"));
   }
+  ProposeQueuedDeletions();
   ProposeQueued();
 }
 
@@ -390,12 +391,17 @@ void PartitionWriter::Expire() {
         Errc::kTimedOut,
         "the batch timed out before it was appended, because replication is too far behind"));
   }
+  for (PendingDeletion& expired : TakeExpired(queued_deletions_, now)) {
+    std::move(expired.done)(MakeError(
+        Errc::kTimedOut, "no records were deleted, because replication is too far behind"));
+  }
   for (LeaderCheck& expired : TakeExpired(leader_checks_, now)) {
     std::move(expired.done)(
         MakeError(Errc::kTimedOut, "a quorum of replicas did not confirm the leader in time"));
   }
   if (const std::optional<MonoTime> next = waiters_.NextDeadline()) deadline_.ArmNoLaterThan(*next);
   for (const PendingBatch& pending : queued_) deadline_.ArmNoLaterThan(pending.deadline);
+  for (const PendingDeletion& each : queued_deletions_) deadline_.ArmNoLaterThan(each.deadline);
   for (const LeaderCheck& check : leader_checks_) deadline_.ArmNoLaterThan(check.deadline);
 }
 
@@ -407,12 +413,14 @@ void PartitionWriter::Fail(const absl::Status& reason) {
   deadline_.Cancel();
   waiters_.FailEverything(reason);
   FailQueued(reason);
+  for (PendingDeletion& each : std::exchange(queued_deletions_, {})) std::move(each.done)(reason);
   for (LeaderCheck& check : std::exchange(leader_checks_, {})) std::move(check.done)(reason);
 }
 
 void PartitionWriter::Abandon() {
   waiters_ = ProduceWaiters();
   queued_.clear();
+  queued_deletions_.clear();
   leader_checks_.clear();
 }
 

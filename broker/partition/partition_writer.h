@@ -9,6 +9,7 @@
 #pragma once
 
 #include <deque>
+#include <list>
 #include <optional>
 #include <vector>
 
@@ -96,6 +97,12 @@ class PartitionWriter {
     bool is_restored = false;                // The batch keeps its base offset.
     std::optional<Offset> no_abort_after{};  // Only for markers.
   };
+  // A DeleteRecords request that has not been proposed yet.
+  struct PendingDeletion {
+    Offset before;
+    MonoTime deadline;
+    absl::AnyInvocable<void(absl::StatusOr<Offset>) &&> done;
+  };
   // A request that waits for a quorum to confirm, in `round`, that this replica is still the
   // leader.
   struct LeaderCheck {
@@ -129,15 +136,18 @@ class PartitionWriter {
   absl::StatusOr<LogIndex> ProposeStart(Offset start, bool rolls);
   absl::StatusOr<LogIndex> ProposeStartEntry(Offset start, std::optional<storage::TierState> tier,
                                              bool rolls);
+  void ProposeQueuedDeletions();
+  bool ProposeDeletion(PendingDeletion& pending);
 
   PartitionContext& context_;
   const Leadership& leadership_;
   ProducerKeeper& producers_;
   std::deque<PendingBatch> queued_;  // In arrival order.
+  std::list<PendingDeletion> queued_deletions_;
   std::deque<LeaderCheck> leader_checks_;
   JoiningProducers joining_;
   ProduceWaiters waiters_;
-  Alarm deadline_;  // The earliest deadline in `queued_`, `leader_checks_` and `waiters_`.
+  Alarm deadline_;  // The earliest deadline of all pending requests.
   // The active segment as it will be once the entries up to planned_through_ are appended.
   storage::SegmentInfo planned_;
   LogIndex planned_through_;

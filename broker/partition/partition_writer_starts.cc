@@ -93,23 +93,46 @@ void PartitionWriter::DeleteRecords(Offset before, MonoTime deadline,
   if (absl::Status status = context_.CheckLeader(std::nullopt); !status.ok()) {
     return std::move(done)(std::move(status));
   }
+  deadline_.ArmNoLaterThan(deadline);
+  queued_deletions_.push_back({before, deadline, std::move(done)});
+  ProposeQueuedDeletions();
+}
+
+// Until its first commit, a new leader's high watermark can be below acknowledged records. The
+// requests wait instead of failing, because librdkafka does not retry them.
+void PartitionWriter::ProposeQueuedDeletions() {
+  while (!queued_deletions_.empty() && leadership_.confirmed()) {
+    PendingDeletion pending = std::move(queued_deletions_.front());
+    queued_deletions_.pop_front();
+    if (!ProposeDeletion(pending)) return queued_deletions_.push_front(std::move(pending));
+  }
+}
+
+// Returns false if the request must wait, because too much data is uncommitted.
+bool PartitionWriter::ProposeDeletion(PendingDeletion& pending) {
+  const auto respond = [&pending](absl::StatusOr<Offset> result) {
+    std::move(pending.done)(std::move(result));
+    return true;
+  };
   const Offset high_watermark = context_.offsets.high_watermark();
-  if (before == Partition::kHighWatermark) before = high_watermark;
-  if (before < Offset(0) || before > high_watermark) {
-    return std::move(done)(
+  if (pending.before == Partition::kHighWatermark) pending.before = high_watermark;
+  if (pending.before < Offset(0) || pending.before > high_watermark) {
+    return respond(
         MakeError(Errc::kOffsetOutOfRange, "the offset must be between 0 and the high watermark"));
   }
   const Offset start = context_.replica.log().start_offset();
-  if (before <= start) return std::move(done)(start);
-  const absl::StatusOr<LogIndex> index = ProposeStart(before, /*rolls=*/false);
-  if (!index.ok()) return std::move(done)(index.status());
+  if (pending.before <= start) return respond(start);
+  const absl::StatusOr<LogIndex> index = ProposeStart(pending.before, /*rolls=*/false);
+  if (!index.ok()) return ErrcOf(index.status()) != Errc::kThrottled && respond(index.status());
   ProduceResult result;
-  result.log_start_offset = before;
-  AddWaiter(Acks::kAll, {*index, deadline, result,
-                         [done = std::move(done)](absl::StatusOr<ProduceResult> appended) mutable {
-                           if (!appended.ok()) return std::move(done)(appended.status());
-                           std::move(done)(appended->log_start_offset);
-                         }});
+  result.log_start_offset = pending.before;
+  waiters_.AddCommit(
+      {*index, pending.deadline, result,
+       [done = std::move(pending.done)](absl::StatusOr<ProduceResult> appended) mutable {
+         if (!appended.ok()) return std::move(done)(appended.status());
+         std::move(done)(appended->log_start_offset);
+       }});
+  return true;
 }
 
 void PartitionWriter::ApplyRetention(std::vector<storage::SegmentInfo> segments) {

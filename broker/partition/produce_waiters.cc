@@ -8,8 +8,7 @@ namespace garam {
 namespace {
 
 // Takes the front waiters that satisfy `ready`, then answers them: a completion may add waiters.
-void AnswerFront(std::deque<ProduceWaiters::Waiter>& waiters,
-                 const std::function<bool(LogIndex)>& ready) {
+void AnswerFront(auto& waiters, const std::function<bool(LogIndex)>& ready) {
   while (!waiters.empty() && ready(waiters.front().index)) {
     ProduceWaiters::Waiter waiter = std::move(waiters.front());
     waiters.pop_front();
@@ -17,7 +16,7 @@ void AnswerFront(std::deque<ProduceWaiters::Waiter>& waiters,
   }
 }
 
-void Fail(std::deque<ProduceWaiters::Waiter> waiters, const absl::Status& reason) {
+void Fail(auto waiters, const absl::Status& reason) {
   for (ProduceWaiters::Waiter& waiter : waiters) std::move(waiter.done)(reason);
 }
 
@@ -29,10 +28,12 @@ void ProduceWaiters::LeaderHas(LogIndex own) {
 
 void ProduceWaiters::Committed(LogIndex commit, const std::function<bool(LogIndex)>& enough) {
   AnswerFront(all_, [&](LogIndex index) { return index <= commit && enough(index); });
+  AnswerFront(commit_, [commit](LogIndex index) { return index <= commit; });
 }
 
 void ProduceWaiters::FailEverything(const absl::Status& reason) {
   Fail(std::exchange(leader_, {}), reason);
+  Fail(std::exchange(commit_, {}), reason);
   FailAll(reason);
 }
 
@@ -44,15 +45,19 @@ void ProduceWaiters::Expire(MonoTime now) {
                                 "may still be committed later");
   Fail(TakeExpired(leader_, now), late);
   Fail(TakeExpired(all_, now), late);
+  Fail(TakeExpired(commit_, now), late);
 }
 
 std::optional<MonoTime> ProduceWaiters::NextDeadline() const {
   std::optional<MonoTime> next;
-  for (const std::deque<Waiter>* waiters : {&leader_, &all_}) {
-    for (const Waiter& waiter : *waiters) {
+  const auto include = [&next](const auto& waiters) {
+    for (const Waiter& waiter : waiters) {
       if (!next || waiter.deadline < *next) next = waiter.deadline;
     }
-  }
+  };
+  include(leader_);
+  include(all_);
+  include(commit_);
   return next;
 }
 

@@ -1,4 +1,4 @@
-// The produces of one partition whose answer is not known yet.
+// The Produce and DeleteRecords requests of one partition that wait for replication.
 //
 // Pure but for the completions it calls: time, positions and the leader's fate are passed in.
 // Threads: the partition's shard. Completions may call back into the partition; every waiter is
@@ -9,6 +9,7 @@
 #include <deque>
 #include <functional>
 #include <iterator>
+#include <list>
 #include <optional>
 #include <vector>
 
@@ -20,11 +21,11 @@
 namespace garam {
 
 // Takes those out of `all` whose deadline has passed.
-template <class Waiter>
-std::deque<Waiter> TakeExpired(std::deque<Waiter>& all, MonoTime now) {
+template <class Waiters>
+Waiters TakeExpired(Waiters& all, MonoTime now) {
   const auto late = std::stable_partition(
-      all.begin(), all.end(), [now](const Waiter& waiter) { return waiter.deadline > now; });
-  std::deque<Waiter> expired(std::make_move_iterator(late), std::make_move_iterator(all.end()));
+      all.begin(), all.end(), [now](const auto& waiter) { return waiter.deadline > now; });
+  Waiters expired(std::make_move_iterator(late), std::make_move_iterator(all.end()));
   all.erase(late, all.end());
   return expired;
 }
@@ -40,6 +41,8 @@ class ProduceWaiters {
 
   void AddLeader(Waiter waiter) { leader_.push_back(std::move(waiter)); }
   void AddAll(Waiter waiter) { all_.push_back(std::move(waiter)); }
+  // This waiter needs only the commit, whatever min.insync.replicas is.
+  void AddCommit(Waiter waiter) { commit_.push_back(std::move(waiter)); }
 
   // acks=1: the leader itself has everything up to `own`.
   void LeaderHas(LogIndex own);
@@ -54,11 +57,12 @@ class ProduceWaiters {
   void Expire(MonoTime now);
 
   std::optional<MonoTime> NextDeadline() const;
-  bool empty() const { return leader_.empty() && all_.empty(); }
+  bool empty() const { return leader_.empty() && all_.empty() && commit_.empty(); }
 
  private:
-  std::deque<Waiter> leader_;  // Both in log order.
+  std::deque<Waiter> leader_;  // Each is in log order.
   std::deque<Waiter> all_;
+  std::list<Waiter> commit_;  // It is rarely used, and an empty deque would allocate.
 };
 
 }  // namespace garam

@@ -196,6 +196,16 @@ def test_records_are_deleted_as_far_as_a_topic_allows(healthy):
     assert delete_before(healthy, "compacted", 0) == KafkaError.POLICY_VIOLATION
 
 
+def test_records_are_deleted_below_the_minimum_of_in_sync_replicas(three):
+    three.create_topic("strict", 1, configs={"min.insync.replicas": "3"})
+    write(three, "strict", 5, size=10)
+    three[three.leader("strict").node % 3 + 1].kill()
+    eventually(lambda: len(three.metadata(["strict"]).topics["strict"].partitions[0].isr) == 2, seconds=30,
+               what="the follower leaves the ISR")
+    assert delete_before(three, "strict", 2) == 2
+    assert bounds(three, "strict") == (2, 5)
+
+
 def test_a_deleted_topic_frees_the_disk_after_its_delay_also_across_a_restart(three):
     topic = "deleted"
     three.create_topic(topic, 1, configs={"file.delete.delay.ms": "2000"})

@@ -19,8 +19,6 @@ SETTINGS = {"log.cleaner.backoff.ms": 100, "offsets.topic.num.partitions": 3, "t
             "group.initial.rebalance.delay.ms": 0}
 EAGER_COMPACTION = {"cleanup.policy": "compact", "segment.ms": "1000", "min.cleanable.dirty.ratio": "0"}
 CODECS = ("none", "gzip", "snappy", "lz4", "zstd")
-TOO_FEW_REPLICAS = (confluent_kafka.KafkaError.NOT_ENOUGH_REPLICAS,
-                    confluent_kafka.KafkaError.NOT_ENOUGH_REPLICAS_AFTER_APPEND)
 
 
 def command(cluster, *words):
@@ -177,17 +175,9 @@ def manifest_of(directory):
 
 
 def delete_records(cluster, topic, before):
-    """Retries while the leader lacks replicas, as it can on a busy machine, because librdkafka does not."""
     client = admin.AdminClient({"bootstrap.servers": cluster.bootstrap()})
-
-    def delete():
-        (future,) = client.delete_records([confluent_kafka.TopicPartition(topic, 0, before)]).values()
-        error = future.exception(SECONDS)
-        if error and error.args[0].code() not in TOO_FEW_REPLICAS:
-            raise error
-        return not error
-
-    eventually(delete, what=f"enough replicas of {topic} to delete records", pause=0.1)
+    for future in client.delete_records([confluent_kafka.TopicPartition(topic, 0, before)]).values():
+        future.result(SECONDS)
 
 
 def cut_over(source, destination, *words, code=0):

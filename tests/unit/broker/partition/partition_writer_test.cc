@@ -29,6 +29,13 @@ class PartitionWriterTest : public PartitionFixture {
     builder.records.resize(count);
     Restore(builder.String());
   }
+  void DeleteAll(int64_t timeout_ms = 30'000) {
+    writer_.DeleteRecords(Partition::kHighWatermark, clock_.Mono() + Millis(timeout_ms),
+                          [this](absl::StatusOr<Offset> start) {
+                            if (!start.ok()) return failures_.push_back(ErrcOf(start.status()));
+                            starts_.push_back(start->value());
+                          });
+  }
   void SetRestoreId(std::string id) {
     context_.config = std::make_shared<TopicConfig>(TopicConfig{.restore_id = std::move(id)});
   }
@@ -45,6 +52,7 @@ class PartitionWriterTest : public PartitionFixture {
   ProducerKeeper producers_{shard_, context_.replica, {[] {}, [](LogIndex) {}}};
   PartitionWriter writer_{context_, leadership_, producers_};
   std::vector<int64_t> offsets_;
+  std::vector<int64_t> starts_;
   std::vector<Errc> failures_;
 };
 
@@ -118,6 +126,20 @@ TEST_F(PartitionWriterTest, ProposesQueuedBatchesInOrder) {
   EXPECT_THAT(offsets_, ElementsAre(0, 1, 2));
 }
 
+TEST_F(PartitionWriterTest, ADeletionWaitsWhileTooMuchDataIsUncommitted) {
+  core_options_.uncommitted_bytes_max = 1;
+  Lead();
+  Produce(Acks::kAll);
+  Settle(home_, pool_);
+  Produce(Acks::kAll);
+  DeleteAll();
+  DeleteAll(1000);
+  home_.RunFor(Millis(1000));
+  EXPECT_THAT(failures_, ElementsAre(Errc::kTimedOut));
+  Settle(home_, pool_);
+  EXPECT_THAT(starts_, ElementsAre(1)) << "the second record was not visible at the request";
+}
+
 TEST_F(PartitionWriterTest, RejectsAcksAllWithTooFewInSyncReplicas) {
   TopicConfig config;
   config.min_insync_replicas = 2;
@@ -144,10 +166,13 @@ TEST_F(PartitionWriterTest, LowersMinInSyncReplicasToTheReplicationFactor) {
 TEST_F(PartitionWriterTest, FailCompletesAllPendingRequests) {
   core_options_.uncommitted_bytes_max = 1;
   Lead();
+  Produce(Acks::kAll);
+  Settle(home_, pool_);
   Produce(Acks::kLeader);
   Produce(Acks::kAll);
+  DeleteAll();
   writer_.Fail(NotLeader());
-  EXPECT_THAT(failures_, ElementsAre(Errc::kNotLeader, Errc::kNotLeader));
+  EXPECT_THAT(failures_, ElementsAre(Errc::kNotLeader, Errc::kNotLeader, Errc::kNotLeader));
 }
 
 }  // namespace

@@ -60,6 +60,21 @@ TEST_F(ProduceWaitersTest, OnlyWhoseTimeHasPassedTimesOut) {
   EXPECT_EQ(waiters_.NextDeadline(), MonoTime() + std::chrono::seconds(20));
 }
 
+TEST_F(ProduceWaitersTest, ACommitWaiterDoesNotNeedTheMinimumOfTheIsr) {
+  waiters_.AddAll(At(1));
+  waiters_.AddCommit(At(2));
+  waiters_.AddCommit(At(3, 10));
+  waiters_.AddCommit(At(4));
+  waiters_.Committed(LogIndex(2), [](LogIndex) { return false; });
+  EXPECT_THAT(acked_, ElementsAre(2));
+  waiters_.FailAll(MakeError(Errc::kNotEnoughReplicasAfterAppend, "x"));
+  EXPECT_FALSE(waiters_.empty());
+  waiters_.Expire(waiters_.NextDeadline().value());
+  waiters_.FailEverything(MakeError(Errc::kNotLeader, "x"));
+  EXPECT_THAT(failed_, ElementsAre(std::pair(1, Errc::kNotEnoughReplicasAfterAppend),
+                                   std::pair(3, Errc::kTimedOut), std::pair(4, Errc::kNotLeader)));
+}
+
 TEST_F(ProduceWaitersTest, AShrunkenIsrFailsOnlyAcksAll) {
   waiters_.AddAll(At(1));
   waiters_.AddLeader(At(2));
