@@ -171,7 +171,7 @@ void TierLeader::ListOldest() {
         const bool is_current = listing.ok() && state->start == state_->start;
         task_.End(is_current ? listing->gap_error : listing.status(), "list remote segments");
         if (!listing.ok() || mode() != Mode::kOn || state->generation != state_->generation) return;
-        OnOldestListed(state->start, *listing);
+        OnOldestListed(*state, *listing);
         if (keys == 0) return;
         const std::vector<storage::RemoteSegment>& listed = listing->segments;
         writer_.ApplyRetention(RemoteOnly(listed));
@@ -181,9 +181,10 @@ void TierLeader::ListOldest() {
       });
 }
 
-// While the oldest object is missing, each step lists again.
-void TierLeader::OnOldestListed(Offset start, const Listing& listing) {
-  listed_start_ = listing.gap_error.ok() ? std::optional(start) : std::nullopt;
+// While the oldest object is missing, each step lists again. So does the step after a first upload.
+void TierLeader::OnOldestListed(const storage::TierState& state, const Listing& listing) {
+  const Offset start = state.start;
+  listed_start_ = listing.gap_error.ok() && start < state.end ? std::optional(start) : std::nullopt;
   const std::vector<storage::RemoteSegment>& listed = listing.segments;
   const storage::RemoteSegment* const successor = storage::FindSuccessor(listed, start);
   const bool has_start = storage::FindSegment(listed, start) != nullptr;

@@ -49,7 +49,7 @@ class TierLeader {
   void ConfirmDisabling();
   absl::Status Disable();
   void ListOldest();
-  void OnOldestListed(Offset start, const Listing& listing);
+  void OnOldestListed(const storage::TierState& state, const Listing& listing);
   std::vector<storage::SegmentInfo> RemoteOnly(
       std::span<const storage::RemoteSegment> listed) const;
 

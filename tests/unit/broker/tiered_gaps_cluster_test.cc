@@ -157,6 +157,22 @@ TEST_F(TieredGapsTest, TheSizeLimitAppliesOnceTheObjectsAfterTheFirstArePutBack)
   EXPECT_LT(LogStart(), 60);
 }
 
+TEST_F(TieredGapsTest, TheRemoteSizeIncludesTheUploadsAfterAllSegmentsHaveExpired) {
+  cluster_.adjust = [usual = cluster_.adjust](BrokerConfig& config) {
+    usual(config);
+    config.retention_check_every = Millis(10'000);
+  };
+  MakeCurrent([](int64_t offset) { return offset >= 40; });
+  Start();
+  Write(40);
+  AwaitLocalStart(20);
+  RetainAnHour();
+  ASSERT_TRUE(cluster_.RunUntil([&] { return LogStart() == 40 && Segments().empty(); }));
+  Write(20);
+  RunFor(1000);
+  EXPECT_GT(RemoteSize(), 0);
+}
+
 TEST_F(TieredGapsTest, TheRemoteSizeIncludesSegmentsThatAreUploadedAgain) {
   StartWithoutTheOldestObjects();
   for (int step = 0; step < 300; ++step) {
