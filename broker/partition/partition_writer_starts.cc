@@ -90,7 +90,7 @@ void PartitionWriter::RollActiveSegment() {
 
 void PartitionWriter::DeleteRecords(Offset before, MonoTime deadline,
                                     absl::AnyInvocable<void(absl::StatusOr<Offset>) &&> done) {
-  if (absl::Status status = context_.CheckLeader(std::nullopt); !status.ok()) {
+  if (absl::Status status = CheckProduce(/*batch_bytes=*/0, Acks::kLeader); !status.ok()) {
     return std::move(done)(std::move(status));
   }
   deadline_.ArmNoLaterThan(deadline);

@@ -110,6 +110,9 @@ def test_requests_for_an_only_replica_do_not_wait_for_its_hung_disk(cluster):
         with delayed_syncs(victim):
             assert [write(), write()] == [request_timed_out, storage_error]
             assert connection.fetch("one", 0, 0).error == storage_error
+            deletion = connection.call("DeleteRecords", 1, timeout_ms=600, topics=[
+                {"name": "one", "partitions": [{"partition_index": 0, "offset": 1}]}])
+            assert wire.only_partition(deletion["topics"])["error_code"] == storage_error
         eventually(lambda: write() == wire.NONE, 5, "a write")
         eventually(lambda: connection.fetch("one", 0, 0).error == wire.NONE, 5, "a read")
 

@@ -44,20 +44,27 @@ void DeleteBefore(Request& request, std::string_view topic,
       std::move(done));
 }
 
+// After these errors, the deletion can still be committed.
+bool MayFollowProposal(kafka::ErrorCode error) {
+  return error == kafka::ErrorCode::kRequestTimedOut ||
+         error == kafka::ErrorCode::kNotLeaderOrFollower ||
+         error == kafka::ErrorCode::kKafkaStorageError;
+}
+
 void RespondToDeleteRecords(Request& request, const DeleteRecordsResponse& response) {
   std::vector<TopicPartition> changed;
-  std::vector<TopicPartition> timed_out;
+  std::vector<TopicPartition> uncertain;
   for (const auto& topic : response.topics) {
     for (const auto& partition : topic.partitions) {
-      if (partition.error_code == kafka::ErrorCode::kRequestTimedOut) {
-        timed_out.emplace_back(topic.name, partition.partition_index);
+      if (MayFollowProposal(partition.error_code)) {
+        uncertain.emplace_back(topic.name, partition.partition_index);
       }
       if (partition.error_code != kafka::ErrorCode::kNone) continue;
       changed.emplace_back(topic.name, partition.partition_index);
     }
   }
   AuditPartitionChanges(request, "deleted records of", changed);
-  AuditPartitionChanges(request, "may have deleted records of", timed_out);
+  AuditPartitionChanges(request, "may have deleted records of", uncertain);
   request.Answer(response);
 }
 

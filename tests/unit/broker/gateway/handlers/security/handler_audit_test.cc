@@ -95,6 +95,12 @@ TEST_F(HandlerAuditTest, AChangeThatTimesOutIsLoggedBecauseItMayTakeEffect) {
   }
 }
 
+TEST_F(HandlerAuditTest, ADeletionThatLosesItsLeaderIsLoggedBecauseItMayTakeEffect) {
+  LogInAs("admin");
+  partition_->error = MakeError(Errc::kNotLeader, "the leadership has ended");
+  EXPECT_THAT(LogOfSample(kafka::ApiKey::kDeleteRecords), HasSubstr("may have deleted records"));
+}
+
 TEST_F(HandlerAuditTest, AnElectionIsLoggedOnlyIfItWasNeeded) {
   LogInAs("admin");
   EXPECT_THAT(LogOfSample(kafka::ApiKey::kElectLeaders), IsEmpty());
