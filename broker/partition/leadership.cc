@@ -224,7 +224,9 @@ bool Leadership::OnProgress() {
   SyncReplicationSet();
   const raft::Core& core = context_.replica.core();
   const MonoTime now = context_.shard.now();
-  const bool confirmed_now = !confirmed_ && core.confirmed();
+  // A configuration change or a timer can call this before the high watermark follows the commit.
+  const bool confirmed_now =
+      !confirmed_ && core.confirmed() && context_.offsets.commit_index() == core.commit_index();
   if (confirmed_now) {
     confirmed_ = true;
     isr_.Confirm(now);

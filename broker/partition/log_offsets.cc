@@ -54,6 +54,7 @@ void LogOffsets::OnTruncated(LogIndex from, Offset next) {
 }
 
 size_t LogOffsets::OnCommitted(LogIndex commit) {
+  commit_index_ = commit;
   const Offset before = high_watermark_;
   size_t visible = 0;
   while (!boundaries_.empty() && boundaries_.front().index <= commit) {

@@ -30,6 +30,8 @@ class LogOffsets {
   Offset high_watermark() const { return high_watermark_; }
   // A committed entry that ends at the high watermark; 0 if none is known.
   LogIndex high_watermark_index() const { return high_watermark_index_; }
+  // The commit index of the last OnCommitted. Raft's own is ahead until the replica is drained.
+  LogIndex commit_index() const { return commit_index_; }
 
   // A leader has proposed records up to `next`.
   void OnProposed(Offset next) { next_ = next; }
@@ -54,6 +56,7 @@ class LogOffsets {
   Offset appended_;
   Offset high_watermark_;
   LogIndex high_watermark_index_;
+  LogIndex commit_index_;
   std::deque<Boundary> boundaries_;  // Entries not known to be committed, in log order.
 };
 

@@ -72,6 +72,7 @@ void OffsetSearch::FindSpecial(SpecialOffset which, Isolation isolation,
       if (has_uploads) found = WithEpoch(tier->end);
       break;
     case SpecialOffset::kMaxTimestamp:
+      if (absl::Status known = CheckEndKnown(isolation); !known.ok()) return std::move(done)(known);
       return FindMaxTimestamp(isolation, std::move(done));
   }
   std::move(done)(found);

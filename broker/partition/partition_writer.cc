@@ -374,7 +374,7 @@ void PartitionWriter::CompleteWaiters() {
   const raft::Core& core = context_.replica.core();
   waiters_.LeaderHas(core.MatchOf(core.self()));
   if (!leadership_.confirmed()) return;
-  waiters_.Committed(core.commit_index(),
+  waiters_.Committed(context_.offsets.commit_index(),
                      [this](LogIndex index) { return leadership_.MinIsrHasStored(index); });
   if (!leadership_.HasMinIsr()) {
     waiters_.FailAll(MakeError(Errc::kNotEnoughReplicasAfterAppend,

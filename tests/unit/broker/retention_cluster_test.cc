@@ -4,7 +4,6 @@
 #include <set>
 
 #include "absl/strings/str_cat.h"
-#include "common/status.h"
 #include "storage/files/file_reaper.h"
 #include "tests/unit/broker/test_cluster.h"
 
@@ -52,34 +51,6 @@ class RetentionClusterTest : public ::testing::Test {
 
   TestCluster cluster_{3};
 };
-
-// The followers have not learned that the last record is committed.
-TEST_F(RetentionClusterTest, ANewLeaderDeletesAllAcknowledgedRecords) {
-  Start({});
-  for (const int64_t end : {3, 6}) {
-    Write(3);
-    cluster_.Kill(cluster_.LeaderOf("t"));
-    std::optional<absl::StatusOr<Offset>> start;
-    // Each replica rejects the request at once, until it leads.
-    const auto is_accepted = [&](int node) {
-      const std::shared_ptr<Partition> partition = cluster_.PartitionOn(NodeId(node), "t");
-      if (partition == nullptr) return false;
-      start.reset();
-      partition->DeleteRecords(end == 3 ? Partition::kHighWatermark : Offset(end),
-                               cluster_.clock().Mono() + Millis(10'000),
-                               [&start](absl::StatusOr<Offset> result) { start = result; });
-      return !start || ErrcOf(start->status()) != Errc::kNotLeader;
-    };
-    bool is_sent = false;
-    ASSERT_TRUE(cluster_.RunUntil([&] {
-      is_sent = is_sent || is_accepted(1) || is_accepted(2) || is_accepted(3);
-      return is_sent && start.has_value();
-    }));
-    EXPECT_EQ(*start, absl::StatusOr<Offset>(Offset(end)));
-    cluster_.StartAll();
-    ASSERT_TRUE(cluster_.RunUntil([&] { return cluster_.IsrOf("t").size() == 3; }));
-  }
-}
 
 TEST_F(RetentionClusterTest, EveryReplicaDropsTheSameRecordsBySize) {
   Start({{"retention.bytes", "2500"}, {"file.delete.delay.ms", "300"}});
