@@ -26,7 +26,8 @@ def produce(cluster: Cluster, topic: str, value: str, seconds: float = 20) -> No
                          "message.timeout.ms": int(seconds * PATIENCE * 1000)})
     producer.produce(topic, value, partition=0, on_delivery=lambda error, _: results.append(error))
     assert producer.flush(seconds * PATIENCE + 5) == 0
-    assert results == [None]
+    (error,) = results
+    assert error is None, error  # Comparing a KafkaError with == None raises a TypeError.
 
 
 def await_members(cluster: Cluster, topic: str) -> None:
