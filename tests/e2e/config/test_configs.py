@@ -236,7 +236,7 @@ def test_a_batch_of_the_size_that_is_set_reaches_every_replica(healthy):
     for value in (b"." * size, b"behind it"):
         producer.produce("large", value, on_delivery=lambda error, _: errors.append(error))
         assert producer.flush(40) == 0
-    assert errors == [None, None]
+    assert [error and error.str() for error in errors] == [None, None]
     healthy.wait_whole("large", 1)
 
 
