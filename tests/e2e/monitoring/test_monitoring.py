@@ -1,6 +1,7 @@
 """deploy/monitoring on a real cluster: every panel shows data in the situation that it is for, and each
 alert fires only in its situation."""
 import pathlib
+import shutil
 import socket
 import ssl
 import subprocess
@@ -76,6 +77,8 @@ def store():
 def watched(tmp_path_factory, store):
     """Yields (cluster, Prometheus) for three brokers with traffic. Each test must leave them healthy."""
     directory = tmp_path_factory.mktemp("watched")
+    space = shutil.disk_usage(directory)
+    assert space.free > space.total / 10, f"DiskNearlyFull would fire: less than 10% of {directory}'s disk is free"
     cluster = Cluster(directory, settings={"group.initial.rebalance.delay.ms": 0,
                                            "group.share.min.record.lock.duration.ms": 1000,
                                            **store.settings(), **tiering.PROMPT})
