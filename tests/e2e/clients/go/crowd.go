@@ -20,6 +20,8 @@ func runCrowd(arguments []string) {
 		producers[number], err = kgo.NewClient(
 			kgo.SeedBrokers(strings.Split(arguments[0], ",")...),
 			kgo.TransactionalID("crowd-"+strconv.Itoa(number)),
+			// The first transaction waits for the last one, which can exceed the default of 40 s on a busy machine.
+			kgo.TransactionTimeout(5*time.Minute),
 			kgo.DefaultProduceTopic(arguments[1]),
 		)
 		must(err)
