@@ -27,6 +27,15 @@ absl::Status OutOfRange(Offset from, Offset start, Offset end) {
                                                          start.value(), ", ", end.value(), "]"));
 }
 
+// Recovery accepts a footer or an index row by its checksum, without reading the batches.
+absl::Status CheckMaxTimestampOffset(const Segment& segment, const SegmentPoint& point) {
+  const Offset offset = point.max_timestamp_offset;
+  if (offset >= segment.header.base_offset && offset < point.offset) return absl::OkStatus();
+  return MakeError(Errc::kCorruptRecord,
+                   absl::StrCat(segment.file->path(), " is damaged: it has no batch at offset ",
+                                offset.value(), ", where its largest timestamp should be"));
+}
+
 }  // namespace
 
 size_t Log::SegmentOfOffset(Offset offset) const {
@@ -240,8 +249,10 @@ void Log::FindMaxTimestampBatch(Offset end, BatchDone done) {
   plan->from = start_offset_;
   plan->end = std::min(end, written_offset());
   Offset best{-1};
-  const auto consider = [&](const SegmentPoint& so_far) {
+  absl::Status valid;
+  const auto consider = [&](const Segment& segment, const SegmentPoint& so_far) {
     if (so_far.max_timestamp_ms <= plan->timestamp_ms) return;
+    valid.Update(CheckMaxTimestampOffset(segment, so_far));
     plan->timestamp_ms = so_far.max_timestamp_ms;
     best = so_far.max_timestamp_offset;
   };
@@ -251,16 +262,17 @@ void Log::FindMaxTimestampBatch(Offset end, BatchDone done) {
     if (segment->end.offset <= plan->from) continue;
     const bool from_start = segment->header.base_offset >= plan->from;
     if (from_start && segment->end.offset <= plan->end) {
-      consider(segment->end);
+      consider(*segment, segment->end);
       continue;
     }
     AddView(*plan, *segment);
     if (!from_start || !segment->index) continue;
     // All before the last row below the end is known by that row.
     const SegmentPoint& row = segment->index->FindOffset(plan->end);
-    consider(row);
+    consider(*segment, row);
     plan->segments.back().start = row;
   }
+  if (!valid.ok()) return std::move(done)(ReadFailed(valid));
   Run(std::move(plan), [this, end, best, cuts = truncations_,
                         done = std::move(done)](absl::StatusOr<ReadResult> result) mutable {
     const bool is_best_deleted = best >= Offset(0) && best < start_offset_;

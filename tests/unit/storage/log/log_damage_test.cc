@@ -149,6 +149,35 @@ TEST_F(LogDamageTest, ABatchFoundByTimestampIsChecked) {
   EXPECT_EQ(observer_.damages, 1);
 }
 
+TEST_F(LogDamageTest, AFooterWhoseLargestTimestampIsOutsideItsSegmentIsDamage) {
+  FillThreeSegments();
+  Open();
+  Write({Private(EntryKind::kSetLogStart, EncodeLogStart(Offset(6)))});
+  log_->OnCommitted(log_->last_index());
+  Settle();
+  Close();
+  const std::string path = SegmentPaths().front();  // It has the offsets 6 to 11.
+  const std::string whole = fs_.Content(path);
+  const size_t footer_at = whole.size() - kFooterBytes;
+  Frame frame;
+  PeekFrame(std::string_view(whole).substr(footer_at), /*last=*/true, &frame);
+  SegmentFooter footer = DecodeFooter(frame).value();
+  footer.max_timestamp_ms = INT64_MAX;
+  for (const int64_t offset : {-1, 5, 6, 11, 12}) {
+    footer.max_timestamp_offset = Offset(offset);
+    fs_.SetContent(path, whole.substr(0, footer_at).append(EncodeFooter(footer).view()));
+    Open();
+    const int damages_before = observer_.damages;
+    std::optional<absl::Status> status;
+    log_->FindMaxTimestampBatch(log_->next_offset(), [&](auto batch) { status = batch.status(); });
+    Settle();
+    const bool is_outside = offset < 6 || offset > 11;
+    EXPECT_TRUE(is_outside ? IsDamaged(status.value()) : status.value().ok()) << offset;
+    EXPECT_EQ(observer_.damages - damages_before, is_outside ? 1 : 0) << offset;
+    Close();
+  }
+}
+
 TEST_F(LogDamageTest, ACheckFindsEveryFlippedBitOfARecord) {
   FillThreeSegments();
   Open();
