@@ -193,6 +193,12 @@ void ProducerKeeper::Replay() {
 
 void ProducerKeeper::OnReplayed(uint64_t restart, absl::StatusOr<std::vector<LogEntry>> entries) {
   if (restart != restarts_) return;
+  if (storage::IsDamaged(entries.status()) && !std::exchange(is_damage_logged_, true)) {
+    LogError(
+        "{}: cannot rebuild the producer state from a damaged log; this replica serves no "
+        "idempotent or transactional producer and no read_committed consumer",
+        replica_.name());
+  }
   if (!entries.ok() || entries->empty()) return ReplayLater();
   for (const LogEntry& entry : *entries) {
     // What was read may have been replaced meanwhile. Compaction keeps what matters here.

@@ -159,6 +159,7 @@ class ProducerKeeper {
   size_t under_way_ = 0;  // Jobs of the pool.
   Task closed_;
   bool closing_ = false;
+  bool is_damage_logged_ = false;
   TimerId retry_timer_ = kNoTimer;
   Lifetime lifetime_;
 };

@@ -88,6 +88,20 @@ class BufferedWalk {
   size_t loaded_ = 0;
 };
 
+absl::StatusOr<Bytes> ReadBatchAt(const SegmentView& view, File& file, const SegmentPoint& at,
+                                  IoMode mode) {
+  BufferedWalk walk(view, file, mode, at);
+  Frame frame;
+  RETURN_IF_ERROR(walk.Load(kFramePeekBytes));
+  ASSIGN_OR_RETURN(FrameFound found, walk.Peek(/*whole=*/false, &frame));
+  if (found != FrameFound::kFrame) return Damaged(view, at, "no frame begins here");
+  RETURN_IF_ERROR(walk.Load(frame.size));
+  ASSIGN_OR_RETURN(found, walk.Peek(/*whole=*/true, &frame));
+  if (found != FrameFound::kFrame) return Damaged(view, at, "the file is too short");
+  if (!FrameChecksOut(frame)) return Damaged(view, at, "the checksum is wrong");
+  return walk.Share(frame);
+}
+
 bool Wanted(const ReadPlan& plan, const SegmentPoint& at, const Frame& frame) {
   if (plan.kind == ReadPlan::Kind::kEntries) {
     return at.index >= plan.first && (frame.batch || frame.kind != kGapKind);
@@ -99,6 +113,14 @@ bool BeyondEnd(const ReadPlan& plan, const SegmentPoint& at, const Frame& frame)
   if (plan.kind == ReadPlan::Kind::kEntries) return at.index > plan.last;
   if (at.offset >= plan.end) return true;
   return frame.batch && RecordBatchView(frame.at).next_offset() > plan.end;
+}
+
+// For a frame that is BeyondEnd. A batch that begins below the end is verified, because a damaged
+// last offset would otherwise end every read at that batch without an error.
+absl::Status CheckEnd(const ReadPlan& plan, const SegmentView& view, File& file,
+                      const SegmentPoint& at, IoMode mode) {
+  if (plan.kind == ReadPlan::Kind::kEntries || at.offset >= plan.end) return absl::OkStatus();
+  return ReadBatchAt(view, file, at, mode).status();
 }
 
 // Every time that bytes come from the file, whoever wants them: they may have rotted since the
@@ -117,8 +139,8 @@ absl::Status TakeFrame(const ReadPlan& plan, const SegmentView& view, const Buff
 }
 
 // kBatches and kEntries.
-absl::Status CollectFrames(const ReadPlan& plan, const SegmentView& view, BufferedWalk& walk,
-                           ReadResult& result) {
+absl::Status CollectFrames(const ReadPlan& plan, const SegmentView& view, File& file, IoMode mode,
+                           BufferedWalk& walk, ReadResult& result) {
   size_t taken = 0;
   RETURN_IF_ERROR(walk.Load(std::max(kFramePeekBytes, view.slack + plan.bytes_max)));
   while (!walk.AtEnd()) {
@@ -127,7 +149,9 @@ absl::Status CollectFrames(const ReadPlan& plan, const SegmentView& view, Buffer
     const bool header = found == FrameFound::kFrame;
     if (header) {
       RETURN_IF_ERROR(CheckPlace(plan, view, walk.at(), frame));
-      if (BeyondEnd(plan, walk.at(), frame)) return absl::OkStatus();
+      if (BeyondEnd(plan, walk.at(), frame)) {
+        return taken > 0 ? absl::OkStatus() : CheckEnd(plan, view, file, walk.at(), mode);
+      }
       if (taken > 0 && taken + frame.size > plan.bytes_max) return absl::OkStatus();
       if (!Wanted(plan, walk.at(), frame) && frame.batch) {
         walk.Skip(frame);
@@ -145,6 +169,10 @@ absl::Status CollectFrames(const ReadPlan& plan, const SegmentView& view, Buffer
     if (Wanted(plan, walk.at(), frame)) {
       RETURN_IF_ERROR(TakeFrame(plan, view, walk, frame, result));
       taken += frame.size;
+    } else if (plan.kind == ReadPlan::Kind::kEntries && frame.kind == kGapKind &&
+               !FrameChecksOut(frame)) {
+      // A damaged entry must not be skipped as a gap.
+      return Damaged(view, walk.at(), "the checksum is wrong");
     }
     walk.Skip(frame);
   }
@@ -163,7 +191,9 @@ absl::Status VerifyBatches(const ReadPlan& plan, const SegmentView& view, File& 
     ASSIGN_OR_RETURN(FrameFound found, scanner.Peek(/*whole=*/false, &frame));
     if (found != FrameFound::kFrame) return Damaged(view, at, "no frame begins here");
     RETURN_IF_ERROR(CheckPlace(plan, view, at, frame));
-    if (BeyondEnd(plan, at, frame)) return absl::OkStatus();
+    if (BeyondEnd(plan, at, frame)) {
+      return range ? absl::OkStatus() : CheckEnd(plan, view, file, at, mode);
+    }
     if (range && (!frame.batch || range->size() + frame.size > plan.bytes_max)) break;
     const bool is_wanted = Wanted(plan, at, frame);
     if (is_wanted || !frame.batch) {
@@ -229,7 +259,10 @@ absl::StatusOr<std::optional<SegmentPoint>> SearchHeaders(const ReadPlan& plan,
     }
     if (found != FrameFound::kFrame) return Damaged(view, at, "no frame begins here");
     RETURN_IF_ERROR(CheckPlace(plan, view, at, frame));
-    if (BeyondEnd(plan, at, frame)) break;
+    if (BeyondEnd(plan, at, frame)) {
+      RETURN_IF_ERROR(CheckEnd(plan, view, file, at, mode));
+      break;
+    }
     // Compaction may have left a batch without a record.
     if (Wanted(plan, at, frame) && RecordBatchView(frame.at).record_count() > 0) {
       const int64_t timestamp_ms = RecordBatchView(frame.at).max_timestamp_ms();
@@ -243,20 +276,6 @@ absl::StatusOr<std::optional<SegmentPoint>> SearchHeaders(const ReadPlan& plan,
     scanner.Skip(frame);
   }
   return found_at;
-}
-
-absl::StatusOr<Bytes> ReadBatchAt(const SegmentView& view, File& file, const SegmentPoint& at,
-                                  IoMode mode) {
-  BufferedWalk walk(view, file, mode, at);
-  Frame frame;
-  RETURN_IF_ERROR(walk.Load(kFramePeekBytes));
-  ASSIGN_OR_RETURN(FrameFound found, walk.Peek(/*whole=*/false, &frame));
-  if (found != FrameFound::kFrame) return Damaged(view, at, "no frame begins here");
-  RETURN_IF_ERROR(walk.Load(frame.size));
-  ASSIGN_OR_RETURN(found, walk.Peek(/*whole=*/true, &frame));
-  if (found != FrameFound::kFrame) return Damaged(view, at, "the file is too short");
-  if (!FrameChecksOut(frame)) return Damaged(view, at, "the checksum is wrong");
-  return walk.Share(frame);
 }
 
 }  // namespace
@@ -325,7 +344,7 @@ absl::Status LogReader::ReadSegment(const ReadPlan& plan, const SegmentView& vie
   }
   if (plan.kind == ReadPlan::Kind::kBatches || plan.kind == ReadPlan::Kind::kEntries) {
     BufferedWalk walk(view, *file, mode, *view.start);
-    const absl::Status collected = CollectFrames(plan, view, walk, result);
+    const absl::Status collected = CollectFrames(plan, view, *file, mode, walk, result);
     if (IsDamaged(collected)) view.file->MarkDamaged();
     // What lies before the damage is whole; who reads on from there is told.
     const bool some = !result.batches.empty() || !result.entries.empty();

@@ -4,7 +4,7 @@ import struct
 import pytest
 
 from support import syscalls
-from support.cluster import eventually
+from support.cluster import await_line, eventually
 from tools.cluster import wire
 
 TOPIC = "rotten"
@@ -141,6 +141,24 @@ def test_a_reader_that_meets_damage_is_never_given_it(three):
     assert f"{damaged.name} is damaged" in victim.log_text()
     eventually(lambda: "has recovered any records" in victim.log_text(), 60, "it is healed")
     check_all_readable_through(three, VICTIM)
+
+
+def test_the_only_replica_reports_a_producer_state_that_it_cannot_rebuild_and_serves_the_other_records(make_cluster):
+    cluster = make_cluster(1)
+    cluster.start()
+    broker = cluster[1]
+    cluster.create_topic(TOPIC, 1, 1, {"segment.bytes": "1048576"})
+    with cluster.connect_leader(TOPIC) as connection:
+        for number in range(RECORDS):
+            assert connection.produce(TOPIC, 0, wire.batch([value(0, number)])).error == wire.NONE
+    broker.kill()
+    flip_a_byte(segments(broker, 0)[0], 10 * len(VALUE) + len(VALUE) // 2)
+    broker.start()
+    await_line(broker, f"{TOPIC}-0: cannot rebuild the producer state")
+    with cluster.connect_leader(TOPIC) as connection:
+        for offset in 9, 11:
+            first, *_ = wire.batches(connection.fetch(TOPIC, 0, offset).data)
+            assert [record.value for record in wire.records(first)] == [value(0, offset)]
 
 
 def test_a_damaged_key_value_store_makes_another_node_of_it(three):
