@@ -29,6 +29,15 @@ FoundOffset Found(const Bytes& batch, const RecordPosition& record) {
   return {record.offset, record.timestamp_ms, RecordBatchView(batch.data()).leader_epoch()};
 }
 
+// Returns a callback for the search after `first`. It gives `first` unless that search finds a
+// larger timestamp.
+OffsetSearch::Done UnlessLarger(const FoundOffset& first, OffsetSearch::Done done) {
+  return [first, done = std::move(done)](absl::StatusOr<FoundOffset> later) mutable {
+    if (later.ok() && later->timestamp_ms <= first.timestamp_ms) later = first;
+    std::move(done)(std::move(later));
+  };
+}
+
 }  // namespace
 
 absl::Status OffsetSearch::CheckEndKnown(Isolation isolation) const {
@@ -73,7 +82,7 @@ void OffsetSearch::FindSpecial(SpecialOffset which, Isolation isolation,
       break;
     case SpecialOffset::kMaxTimestamp:
       if (absl::Status known = CheckEndKnown(isolation); !known.ok()) return std::move(done)(known);
-      return FindMaxTimestamp(isolation, std::move(done));
+      return FindMaxTimestamp(Offset(0), isolation, std::move(done));
   }
   std::move(done)(found);
 }
@@ -82,37 +91,67 @@ FoundOffset OffsetSearch::WithEpoch(Offset offset) const {
   return {.offset = offset, .leader_epoch = context_.Epochs().TermOfOffset(offset)};
 }
 
-void OffsetSearch::FindMaxTimestamp(Isolation isolation, Done done) {
-  FindLocalMaxTimestamp(EndFor(isolation), [this, isolation, done = std::move(done)](
-                                               const absl::StatusOr<FoundOffset>& local) mutable {
-    if (!local.ok() || !context_.IsRemote(Offset(0))) return std::move(done)(local);
-    const storage::TierStatePtr& tier = context_.replica.log().tier();
-    if (context_.remote == nullptr || tier == nullptr) return std::move(done)(LeaderIsNew());
-    if (local->timestamp_ms > tier->remote_time_ms) return std::move(done)(local);
-    context_.remote->FindMaxTimestamp([this, isolation, local, done = std::move(done)](
-                                          const absl::StatusOr<RemoteFound>& remote) mutable {
-      if (!remote.ok()) return std::move(done)(remote.status());
-      if (remote->timestamp_ms < std::max<int64_t>(0, local->timestamp_ms)) {
-        return std::move(done)(local);
-      }
-      SearchFrom(Offset(0), remote->timestamp_ms, isolation, std::move(done));
-    });
-  });
+// A batch's maximum timestamp may belong to a record that is below the log start offset. The
+// batch's other records are then compared with the result of a search after that batch.
+void OffsetSearch::FindMaxTimestamp(Offset from, Isolation isolation, Done done) {
+  FindMaxTimestampBatch(
+      from, isolation, [this, isolation, done = std::move(done)](Batch found) mutable {
+        if (!found.ok()) return std::move(done)(found.status());
+        if (!found->has_value()) return std::move(done)(FoundOffset());
+        const Bytes batch = **std::move(found);
+        const Offset start = context_.replica.log().start_offset();
+        const auto scan = [start](const Bytes& scanned) { return MaxTimestamp(scanned, start); };
+        ScanBatch(batch, scan,
+                  [this, batch, start, isolation, done = std::move(done)](Position record) mutable {
+                    if (!record.ok()) return std::move(done)(record.status());
+                    const RecordBatchView header(batch.data());
+                    const FoundOffset first = *record ? Found(batch, **record) : FoundOffset();
+                    if (header.base_offset() >= start ||
+                        first.timestamp_ms == header.max_timestamp_ms()) {
+                      return std::move(done)(first);
+                    }
+                    FindMaxTimestamp(header.next_offset(), isolation,
+                                     UnlessLarger(first, std::move(done)));
+                  });
+      });
 }
 
-void OffsetSearch::FindLocalMaxTimestamp(Offset end, Done done) {
+// Gives the first local or remote batch from `from` on with the largest maximum timestamp.
+void OffsetSearch::FindMaxTimestampBatch(Offset from, Isolation isolation, BatchDone done) {
+  if (!context_.open) return std::move(done)(NotLeader());
   if (context_.DiskHangs()) return std::move(done)(context_.HungDiskError());
+  const Offset end = EndFor(isolation);
   // A search reads the local log, which may not have written all committed records yet.
   if (context_.replica.log().written_offset() < end) return std::move(done)(StillWriting());
   context_.replica.log().FindMaxTimestampBatch(
-      end, [this, done = std::move(done)](absl::StatusOr<std::optional<Bytes>> found) mutable {
-        if (!found.ok()) return std::move(done)(ToClientError(found.status()));
-        if (!found->has_value()) return std::move(done)(FoundOffset());
-        const Bytes batch = **std::move(found);
-        ScanBatch(batch, MaxTimestamp, [batch, done = std::move(done)](Position record) mutable {
-          if (!record.ok()) return std::move(done)(record.status());
-          std::move(done)(*record ? Found(batch, **record) : FoundOffset());
-        });
+      from, end, [this, from, isolation, done = std::move(done)](Batch local) mutable {
+        if (!local.ok()) return std::move(done)(ToClientError(local.status()));
+        if (!context_.IsRemote(from)) return std::move(done)(std::move(local));
+        CompareWithRemote(*std::move(local), from, isolation, std::move(done));
+      });
+}
+
+void OffsetSearch::CompareWithRemote(std::optional<Bytes> local, Offset from, Isolation isolation,
+                                     BatchDone done) {
+  const storage::TierStatePtr& tier = context_.replica.log().tier();
+  if (context_.remote == nullptr || tier == nullptr) return std::move(done)(LeaderIsNew());
+  const int64_t local_ms = local ? RecordBatchView(local->data()).max_timestamp_ms() : -1;
+  if (local_ms > tier->remote_time_ms) return std::move(done)(std::move(local));
+  const Offset start = context_.replica.log().start_offset();
+  context_.remote->FindMaxTimestamp(
+      from, [=, this, done = std::move(done)](const absl::StatusOr<RemoteFound>& largest) mutable {
+        if (!largest.ok()) return std::move(done)(largest.status());
+        if (largest->timestamp_ms < std::max<int64_t>(0, local_ms)) return std::move(done)(local);
+        if (context_.remote == nullptr) return std::move(done)(LeaderIsNew());
+        context_.remote->FindBatch(
+            largest->timestamp_ms, from,
+            [=, this, done = std::move(done)](const absl::StatusOr<RemoteFound>& found) mutable {
+              if (!found.ok()) return std::move(done)(found.status());
+              if (found->batch) return std::move(done)(found->batch);
+              // The batch has been deleted meanwhile, or it is in a remote segment's local part.
+              if (context_.replica.log().start_offset() == start) return std::move(done)(local);
+              FindMaxTimestampBatch(from, isolation, std::move(done));
+            });
       });
 }
 

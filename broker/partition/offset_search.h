@@ -37,12 +37,16 @@ class OffsetSearch {
 
  private:
   using Position = absl::StatusOr<std::optional<RecordPosition>>;
+  using Batch = absl::StatusOr<std::optional<Bytes>>;
+  using BatchDone = absl::AnyInvocable<void(Batch) &&>;
 
   absl::Status CheckEndKnown(Isolation isolation) const;
   Offset EndFor(Isolation isolation) const;
   FoundOffset WithEpoch(Offset offset) const;
-  void FindMaxTimestamp(Isolation isolation, Done done);
-  void FindLocalMaxTimestamp(Offset end, Done done);
+  void FindMaxTimestamp(Offset from, Isolation isolation, Done done);
+  void FindMaxTimestampBatch(Offset from, Isolation isolation, BatchDone done);
+  void CompareWithRemote(std::optional<Bytes> local, Offset from, Isolation isolation,
+                         BatchDone done);
   void SearchFrom(Offset from, int64_t timestamp_ms, Isolation isolation, Done done);
   void SearchRemote(Offset from, int64_t timestamp_ms, Isolation isolation, Done done);
   void SearchBatch(const Bytes& batch, Offset from, int64_t timestamp_ms, Isolation isolation,

@@ -37,9 +37,10 @@ absl::StatusOr<std::optional<RecordPosition>> FirstAtOrAfter(const Bytes& batch,
   return found;
 }
 
-absl::StatusOr<std::optional<RecordPosition>> MaxTimestamp(const Bytes& batch) {
+absl::StatusOr<std::optional<RecordPosition>> MaxTimestamp(const Bytes& batch, Offset from) {
   std::optional<RecordPosition> best;
   RETURN_IF_ERROR(ForEachRecord(batch, [&](const RecordPosition& record) {
+    if (record.offset < from) return true;
     if (!best.has_value() || record.timestamp_ms > best->timestamp_ms) best = record;
     return true;
   }));

@@ -42,8 +42,8 @@ absl::Status ForEachKeyValue(const Bytes& batch, absl::FunctionRef<bool(const Ke
 absl::StatusOr<std::optional<RecordPosition>> FirstAtOrAfter(const Bytes& batch,
                                                              int64_t timestamp_ms, Offset from);
 
-// The first record of `batch` with its highest timestamp; nothing in a batch without records, as
-// compaction may leave.
-absl::StatusOr<std::optional<RecordPosition>> MaxTimestamp(const Bytes& batch);
+// Among the records of `batch` at or above `from`, the first with the highest timestamp; nothing if
+// there is no such record.
+absl::StatusOr<std::optional<RecordPosition>> MaxTimestamp(const Bytes& batch, Offset from);
 
 }  // namespace garam

@@ -34,8 +34,8 @@ class RemoteReads {
 
   // Gives the first batch from `from` on whose largest timestamp is at least `timestamp_ms`.
   virtual void FindBatch(int64_t timestamp_ms, Offset from, SearchDone done) = 0;
-  // Gives the largest timestamp, and no batch.
-  virtual void FindMaxTimestamp(SearchDone done) = 0;
+  // Gives the largest timestamp of the batches from `from` on, and no batch.
+  virtual void FindMaxTimestamp(Offset from, SearchDone done) = 0;
   // Gives the first timestamp of the block that has the next data record, without downloading the
   // block. It waits only briefly, because a scrape of the metrics waits for it.
   virtual void EstimateTimestamp(Offset from, SearchDone done) = 0;

@@ -210,8 +210,8 @@ class Log {
   // The first batch with records in [from, end) whose largest timestamp is at or above
   // `timestamp_ms`.
   void FindBatchByTimestamp(int64_t timestamp_ms, Offset from, Offset end, BatchDone done);
-  // The first batch below `end` with the largest timestamp of all below `end`.
-  void FindMaxTimestampBatch(Offset end, BatchDone done);
+  // Among the batches with records in [from, end), the first with the largest timestamp.
+  void FindMaxTimestampBatch(Offset from, Offset end, BatchDone done);
   // About how many bytes lie in [from, end), by what is in memory.
   int64_t EstimateBytes(Offset from, Offset end) const;
   // About how many bytes ReadEntries would return.

@@ -36,6 +36,14 @@ absl::Status CheckMaxTimestampOffset(const Segment& segment, const SegmentPoint&
                                 offset.value(), ", where its largest timestamp should be"));
 }
 
+// Whether `batch` has a larger timestamp than the batch at `offset`, or an equal one and comes
+// first.
+bool Outranks(const Bytes& batch, int64_t timestamp_ms, Offset offset) {
+  const RecordBatchView view(batch.data());
+  return view.max_timestamp_ms() > timestamp_ms ||
+         (view.max_timestamp_ms() == timestamp_ms && view.base_offset() < offset);
+}
+
 }  // namespace
 
 size_t Log::SegmentOfOffset(Offset offset) const {
@@ -243,20 +251,21 @@ void Log::FindBatchByTimestamp(int64_t timestamp_ms, Offset from, Offset end, Ba
   });
 }
 
-void Log::FindMaxTimestampBatch(Offset end, BatchDone done) {
+void Log::FindMaxTimestampBatch(Offset from, Offset end, BatchDone done) {
   auto plan = std::make_shared<ReadPlan>();
   plan->kind = ReadPlan::Kind::kMaxTimestamp;
-  plan->from = start_offset_;
+  plan->from = std::max(from, start_offset_);
   plan->end = std::min(end, written_offset());
+  // The largest timestamp of the parts that need no scan.
+  int64_t best_ms = -1;
   Offset best{-1};
   absl::Status valid;
   const auto consider = [&](const Segment& segment, const SegmentPoint& so_far) {
-    if (so_far.max_timestamp_ms <= plan->timestamp_ms) return;
+    if (so_far.max_timestamp_ms <= best_ms) return;
     valid.Update(CheckMaxTimestampOffset(segment, so_far));
-    plan->timestamp_ms = so_far.max_timestamp_ms;
+    best_ms = so_far.max_timestamp_ms;
     best = so_far.max_timestamp_offset;
   };
-  plan->timestamp_ms = -1;
   for (const SegmentPtr& segment : segments_) {
     if (segment->header.base_offset >= plan->end) break;
     if (segment->end.offset <= plan->from) continue;
@@ -273,12 +282,16 @@ void Log::FindMaxTimestampBatch(Offset end, BatchDone done) {
     plan->segments.back().start = row;
   }
   if (!valid.ok()) return std::move(done)(ReadFailed(valid));
-  Run(std::move(plan), [this, end, best, cuts = truncations_,
+  // A scanned batch with an equal timestamp may come first.
+  plan->timestamp_ms = std::max<int64_t>(best_ms, 0) - 1;
+  Run(std::move(plan), [this, from, end, best, best_ms, cuts = truncations_,
                         done = std::move(done)](absl::StatusOr<ReadResult> result) mutable {
     const bool is_best_deleted = best >= Offset(0) && best < start_offset_;
-    if (cuts != truncations_ || is_best_deleted) return FindMaxTimestampBatch(end, std::move(done));
+    if (cuts != truncations_ || is_best_deleted) {
+      return FindMaxTimestampBatch(from, end, std::move(done));
+    }
     if (!result.ok()) return std::move(done)(ReadFailed(result.status()));
-    if (!result->batches.empty()) {
+    if (!result->batches.empty() && Outranks(result->batches.front(), best_ms, best)) {
       return std::move(done)(std::optional<Bytes>(std::move(result->batches.front())));
     }
     if (best < Offset(0)) return std::move(done)(std::optional<Bytes>());

@@ -124,9 +124,9 @@ void RemoteSearch::SearchSegment(Id id, Offset from) {
               }));
 }
 
-void RemoteSearch::FindMaxTimestamp(Done done) {
+void RemoteSearch::FindMaxTimestamp(Offset from, Done done) {
   const Id id = Begin(context_.settings().search_timeout, kSearchErrorDelay, -1, std::move(done));
-  Continue(id, Offset(0), &RemoteSearch::MaximizeListing);
+  Continue(id, from, &RemoteSearch::MaximizeListing);
 }
 
 void RemoteSearch::MaximizeListing(Id id, Offset from) {
@@ -134,7 +134,7 @@ void RemoteSearch::MaximizeListing(Id id, Offset from) {
                 int64_t& largest = searches_.at(id).timestamp_ms;
                 Offset next = from;
                 while (const RemoteSegment* segment = storage::FindSegment(*listing, next)) {
-                  if (segment->base < context_.log().start_offset()) {
+                  if (segment->base < std::max(from, context_.log().start_offset())) {
                     return Continue(id, next, &RemoteSearch::MaximizeSegment);
                   }
                   largest = std::max(largest, MaxTimestampOf(*segment));

@@ -28,7 +28,7 @@ class RemoteSearch {
 
   // See RemoteReads.
   void FindBatch(int64_t timestamp_ms, Offset from, Done done);
-  void FindMaxTimestamp(Done done);
+  void FindMaxTimestamp(Offset from, Done done);
   void EstimateTimestamp(Offset from, Done done);
 
   // Fails the running searches.

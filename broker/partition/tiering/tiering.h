@@ -45,7 +45,9 @@ class Tiering final : public RemoteReads {
   void FindBatch(int64_t timestamp_ms, Offset from, SearchDone done) override {
     search_.FindBatch(timestamp_ms, from, std::move(done));
   }
-  void FindMaxTimestamp(SearchDone done) override { search_.FindMaxTimestamp(std::move(done)); }
+  void FindMaxTimestamp(Offset from, SearchDone done) override {
+    search_.FindMaxTimestamp(from, std::move(done));
+  }
   void EstimateTimestamp(Offset from, SearchDone done) override {
     search_.EstimateTimestamp(from, std::move(done));
   }

@@ -1,6 +1,9 @@
 // Tiered storage in whole brokers: uploads, reads, searches and deletions.
 #include "tests/unit/broker/tiered_cluster.h"
 
+#include <algorithm>
+#include <random>
+
 namespace garam {
 namespace {
 
@@ -58,6 +61,35 @@ TEST_F(TieredClusterTest, SearchesByTimeFindTheSameRecordsAsInALocalLog) {
       if (timestamp_of_(offset) > timestamp_of_(latest)) latest = offset;
     }
     EXPECT_EQ(OffsetIn(Find(SpecialOffset::kMaxTimestamp)), latest);
+  }
+}
+
+// The log start offset visits every record of every batch, in remote and in local segments.
+TEST_F(TieredClusterTest, TheLargestTimestampIsThatOfTheFirstSuchRecordThatIsNotDeleted) {
+  constexpr int kBatches = 40;
+  const int64_t now = cluster_.clock().WallMs();
+  std::minstd_rand random(1);
+  std::vector<int64_t> timestamps;
+  Start();
+  for (int index = 0; index < kBatches; ++index) {
+    BatchBuilder batch = BatchAt(0);
+    batch.base_timestamp_ms = now - index / 6;
+    batch.records.resize(3, batch.records.front());
+    for (auto& record : batch.records) {
+      record.timestamp_delta_ms = static_cast<int64_t>(random() % 12 == 0 ? 4 : random() % 3);
+      timestamps.push_back(batch.base_timestamp_ms + record.timestamp_delta_ms);
+    }
+    ASSERT_THAT(Await<absl::StatusOr<ProduceResult>>([&](auto done) {
+                  Leader()->Produce(batch.Build(), Acks::kAll,
+                                    cluster_.clock().Mono() + Millis(30'000), done);
+                }),
+                IsOk());
+  }
+  AwaitLocalStart(90);
+  for (int64_t start = 0; start < std::ssize(timestamps); ++start) {
+    ASSERT_TRUE(cluster_.DeleteRecords("t", Offset(start)));
+    const auto largest = std::max_element(timestamps.begin() + start, timestamps.end());
+    EXPECT_EQ(OffsetIn(Find(SpecialOffset::kMaxTimestamp)), largest - timestamps.begin()) << start;
   }
 }
 

@@ -40,8 +40,10 @@ TEST(RecordReaderTest, FindsTheFirstRecordAtOrAfterATimeInsideEveryCodec) {
 }
 
 TEST(RecordReaderTest, FindsTheFirstRecordWithTheHighestTime) {
-  EXPECT_THAT(*MaxTimestamp(Times({0, 50, 20, 50}).Build()),
-              Optional(RecordPosition{Offset(101), 1050}));
+  const Bytes batch = Times({0, 50, 20, 50}).Build();
+  EXPECT_THAT(*MaxTimestamp(batch, Offset(0)), Optional(RecordPosition{Offset(101), 1050}));
+  EXPECT_THAT(*MaxTimestamp(batch, Offset(102)), Optional(RecordPosition{Offset(103), 1050}));
+  EXPECT_THAT(*MaxTimestamp(batch, Offset(104)), Eq(std::nullopt));
 }
 
 TEST(RecordReaderTest, LogAppendTimeIsTheTimeOfAllRecords) {
@@ -63,18 +65,19 @@ TEST(RecordReaderTest, TimestampsThatNoNumberHoldsStopAtTheEndOfTheRange) {
   BatchBuilder builder = Times({0, -50});
   builder.base_timestamp_ms = INT64_MIN + 10;
   builder.max_timestamp_ms = INT64_MIN + 10;
-  EXPECT_THAT(*MaxTimestamp(builder.Build()),
+  EXPECT_THAT(*MaxTimestamp(builder.Build(), Offset(0)),
               Optional(RecordPosition{Offset(100), INT64_MIN + 10}));
   builder = Times({50});
   builder.base_timestamp_ms = INT64_MAX - 10;
   builder.max_timestamp_ms = INT64_MAX;
-  EXPECT_THAT(*MaxTimestamp(builder.Build()), Optional(RecordPosition{Offset(100), INT64_MAX}));
+  EXPECT_THAT(*MaxTimestamp(builder.Build(), Offset(0)),
+              Optional(RecordPosition{Offset(100), INT64_MAX}));
 }
 
 TEST(RecordReaderTest, SaysWhenTheRecordsAreDamaged) {
   BatchBuilder builder = Times({0});
   builder.record_count = 2;
-  EXPECT_EQ(ErrcOf(MaxTimestamp(builder.Build()).status()), Errc::kCorruptRecord);
+  EXPECT_EQ(ErrcOf(MaxTimestamp(builder.Build(), Offset(0)).status()), Errc::kCorruptRecord);
 }
 
 }  // namespace

@@ -273,7 +273,8 @@ TEST_F(LogCompactionTest, AReaderGetsOverGapsToTheEnd) {
   EXPECT_EQ(RecordBatchView(left[0].data()).base_offset(), Offset(42));
   // A batch without a record has no timestamp that anybody could look for.
   std::optional<absl::StatusOr<std::optional<Bytes>>> found;
-  log_->FindMaxTimestampBatch(log_->next_offset(), [&](auto batch) { found = std::move(batch); });
+  log_->FindMaxTimestampBatch(Offset(0), log_->next_offset(),
+                              [&](auto batch) { found = std::move(batch); });
   Settle();
   ASSERT_TRUE(found && found->ok());
   EXPECT_EQ(**found, std::nullopt);

@@ -9,10 +9,13 @@
 namespace garam::storage {
 namespace {
 
+using ::testing::AllOf;
+using ::testing::Each;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 using ::testing::SizeIs;
+using ::testing::Truly;
 using Call = FakeFileSystem::Call;
 
 class LogDamageTest : public LogFixture {
@@ -43,6 +46,7 @@ class LogDamageTest : public LogFixture {
         EXPECT_TRUE(IsDamaged(batches.status())) << batches.status();
         continue;
       }
+      EXPECT_FALSE(batches->empty()) << "offset " << from.value();
       for (const Bytes& batch : *batches) {
         auto found = written.find(RecordBatchView(batch.data()).base_offset());
         ASSERT_TRUE(found != written.end());
@@ -55,7 +59,10 @@ class LogDamageTest : public LogFixture {
         EXPECT_TRUE(IsDamaged(entries.status())) << entries.status();
         continue;
       }
+      EXPECT_FALSE(entries->empty()) << "entry " << at.value();
+      LogIndex next = at;
       for (const LogEntry& entry : *entries) {
+        EXPECT_EQ(entry.index, std::exchange(next, next + 1));
         if (entry.kind != EntryKind::kBatch) continue;
         const auto found = written.find(RecordBatchView(entry.bytes.data()).base_offset());
         ASSERT_TRUE(found != written.end());
@@ -149,6 +156,43 @@ TEST_F(LogDamageTest, ABatchFoundByTimestampIsChecked) {
   EXPECT_EQ(observer_.damages, 1);
 }
 
+TEST_F(LogDamageTest, ABatchThatSeemsToEndBeyondTheLogIsDamage) {
+  constexpr int64_t kLastOffsetDeltaAt = 23;
+  Open();
+  Append("a", 1, 10);
+  const int64_t second = log_->size_bytes();
+  Append("b", 1, 20);
+  Append("c", 1, 30);
+  Append("d", 1, 40);
+  log_->OnCommitted(log_->last_index());
+  Settle();
+  Close();
+  Open();
+  Flip(SegmentPaths()[0], second + kLastOffsetDeltaAt + 1);
+  const Offset end(3);
+  EXPECT_THAT(*TryRead(Offset(0), end, 1000), SizeIs(1));
+  EXPECT_TRUE(IsDamaged(TryRead(Offset(1), end, 1000).status()));
+  std::vector<absl::Status> statuses;
+  const auto keep = [&statuses](const auto& found) { statuses.push_back(found.status()); };
+  log_->ReadRange(Offset(1), end, 1000, keep);
+  log_->FindBatchByTimestamp(30, Offset(0), end, keep);
+  log_->FindMaxTimestampBatch(Offset(0), end, keep);
+  Settle();
+  EXPECT_THAT(statuses, AllOf(SizeIs(3), Each(Truly(IsDamaged))));
+}
+
+TEST_F(LogDamageTest, AnEntryWhoseKindHasChangedToAGapIsDamage) {
+  constexpr size_t kKindAt = 22;
+  FillThreeSegments();
+  const std::string path = SegmentPaths().front();
+  std::string content = fs_.Content(path);
+  content[kHeaderBytes + kKindAt] = static_cast<char>(kGapKind);
+  fs_.SetContent(path, content);
+  Open();
+  EXPECT_TRUE(IsDamaged(TryReadEntries(log_->first_index(), log_->last_index()).status()));
+  EXPECT_EQ(observer_.damages, 1);
+}
+
 TEST_F(LogDamageTest, AFooterWhoseLargestTimestampIsOutsideItsSegmentIsDamage) {
   FillThreeSegments();
   Open();
@@ -169,7 +213,8 @@ TEST_F(LogDamageTest, AFooterWhoseLargestTimestampIsOutsideItsSegmentIsDamage) {
     Open();
     const int damages_before = observer_.damages;
     std::optional<absl::Status> status;
-    log_->FindMaxTimestampBatch(log_->next_offset(), [&](auto batch) { status = batch.status(); });
+    log_->FindMaxTimestampBatch(Offset(0), log_->next_offset(),
+                                [&](auto batch) { status = batch.status(); });
     Settle();
     const bool is_outside = offset < 6 || offset > 11;
     EXPECT_TRUE(is_outside ? IsDamaged(status.value()) : status.value().ok()) << offset;

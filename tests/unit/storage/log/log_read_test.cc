@@ -51,7 +51,7 @@ class LogReadTest : public LogFixture {
   }
   std::optional<std::string> MaxTimestamp(Offset end) {
     std::optional<std::string> payload;
-    log_->FindMaxTimestampBatch(end, [&](auto batch) {
+    log_->FindMaxTimestampBatch(Offset(0), end, [&](auto batch) {
       ASSERT_TRUE(batch.ok()) << batch.status();
       if (batch->has_value()) payload = PayloadOf(**batch);
     });
@@ -261,12 +261,24 @@ TEST_F(LogReadTest, TheLargestTimestampIsSearchedAgainIfItsBatchIsDeletedMeanwhi
   Settle();
   fs_.SetReadsWouldBlock(true);
   absl::StatusOr<std::optional<Bytes>> found;
-  log_->FindMaxTimestampBatch(Offset(2), [&found](auto batch) { found = std::move(batch); });
+  log_->FindMaxTimestampBatch(Offset(0), Offset(2),
+                              [&found](auto batch) { found = std::move(batch); });
   log_->OnCommitted(log_->last_index());
   ASSERT_EQ(log_->start_offset(), Offset(1));
   Settle();
   ASSERT_TRUE(found.ok()) << found.status();
   EXPECT_EQ(PayloadOf(found->value()), "kept");
+}
+
+TEST_F(LogReadTest, TheFirstBatchWithTheLargestTimestampIsFoundInAPartlyDeletedSegment) {
+  Open();
+  Append("deleted", 1, 10);
+  Append("first", 1, 50);
+  AppendRoll();
+  Append("second", 1, 50);
+  Write({Private(EntryKind::kSetLogStart, EncodeLogStart(Offset(1)))});
+  Seal();
+  EXPECT_EQ(MaxTimestamp(Offset(3)), "first");
 }
 
 TEST_F(LogReadTest, TheLargestTimestampBelowAnyEndIsFound) {
