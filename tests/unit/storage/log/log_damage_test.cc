@@ -91,8 +91,9 @@ TEST_F(LogDamageTest, ABitFlippedAnywhereBelowTheDurableEndIsNeverServed) {
   size_t refused = 0;
   for (const std::string& path : SegmentPaths()) {
     const std::string whole = fs_.Content(path);
-    for (size_t at = 0; at < whole.size(); ++at) {
-      Flip(path, static_cast<int64_t>(at));
+    for (size_t bit = 0; bit < 8 * whole.size(); ++bit) {
+      const auto at = static_cast<int64_t>(bit / 8);
+      fs_.FlipBit(path, at, static_cast<int>(bit % 8));
       if (absl::Status opened = TryOpen(); !opened.ok()) {
         ++refused;
         ASSERT_TRUE(IsDamaged(opened)) << path << " at " << at << ": " << opened;
