@@ -29,15 +29,6 @@ FoundOffset Found(const Bytes& batch, const RecordPosition& record) {
   return {record.offset, record.timestamp_ms, RecordBatchView(batch.data()).leader_epoch()};
 }
 
-// Returns a callback for the search after `first`. It gives `first` unless that search finds a
-// larger timestamp.
-OffsetSearch::Done UnlessLarger(const FoundOffset& first, OffsetSearch::Done done) {
-  return [first, done = std::move(done)](absl::StatusOr<FoundOffset> later) mutable {
-    if (later.ok() && later->timestamp_ms <= first.timestamp_ms) later = first;
-    std::move(done)(std::move(later));
-  };
-}
-
 }  // namespace
 
 absl::Status OffsetSearch::CheckEndKnown(Isolation isolation) const {
@@ -91,29 +82,41 @@ FoundOffset OffsetSearch::WithEpoch(Offset offset) const {
   return {.offset = offset, .leader_epoch = context_.Epochs().TermOfOffset(offset)};
 }
 
-// A batch's maximum timestamp may belong to a record that is below the log start offset. The
-// batch's other records are then compared with the result of a search after that batch.
 void OffsetSearch::FindMaxTimestamp(Offset from, Isolation isolation, Done done) {
-  FindMaxTimestampBatch(
-      from, isolation, [this, isolation, done = std::move(done)](Batch found) mutable {
-        if (!found.ok()) return std::move(done)(found.status());
-        if (!found->has_value()) return std::move(done)(FoundOffset());
-        const Bytes batch = **std::move(found);
-        const Offset start = context_.replica.log().start_offset();
-        const auto scan = [start](const Bytes& scanned) { return MaxTimestamp(scanned, start); };
-        ScanBatch(batch, scan,
-                  [this, batch, start, isolation, done = std::move(done)](Position record) mutable {
-                    if (!record.ok()) return std::move(done)(record.status());
-                    const RecordBatchView header(batch.data());
-                    const FoundOffset first = *record ? Found(batch, **record) : FoundOffset();
-                    if (header.base_offset() >= start ||
-                        first.timestamp_ms == header.max_timestamp_ms()) {
-                      return std::move(done)(first);
-                    }
-                    FindMaxTimestamp(header.next_offset(), isolation,
-                                     UnlessLarger(first, std::move(done)));
-                  });
-      });
+  auto search_batch = [this, isolation, done = std::move(done)](Batch found) mutable {
+    if (!found.ok()) return std::move(done)(found.status());
+    if (!found->has_value()) return std::move(done)(FoundOffset());
+    const Bytes batch = **std::move(found);
+    const Offset start = context_.replica.log().start_offset();
+    const auto scan = [start](const Bytes& scanned) { return MaxTimestamp(scanned, start); };
+    ScanBatch(batch, scan, [=, this, done = std::move(done)](Position record) mutable {
+      if (!record.ok()) return std::move(done)(record.status());
+      const RecordBatchView header(batch.data());
+      const FoundOffset first = *record ? Found(batch, **record) : FoundOffset();
+      if (header.base_offset() >= start || first.timestamp_ms == header.max_timestamp_ms()) {
+        return std::move(done)(first);
+      }
+      // The batch's maximum timestamp belongs to a deleted record.
+      CompareWithLater(first, header.next_offset(), isolation, std::move(done));
+    });
+  };
+  FindMaxTimestampBatch(from, isolation, std::move(search_batch));
+}
+
+// Gives `first`, unless a record at or above `from` has a larger timestamp.
+void OffsetSearch::CompareWithLater(const FoundOffset& first, Offset from, Isolation isolation,
+                                    Done done) {
+  FindMaxTimestamp(from, isolation,
+                   [=, this, done = std::move(done)](absl::StatusOr<FoundOffset> later) mutable {
+                     if (!later.ok() || first.timestamp_ms < 0)
+                       return std::move(done)(std::move(later));
+                     // A record with a larger timestamp may have been deleted together with
+                     // `first`.
+                     if (first.offset < context_.replica.log().start_offset()) {
+                       return FindMaxTimestamp(Offset(0), isolation, std::move(done));
+                     }
+                     std::move(done)(later->timestamp_ms > first.timestamp_ms ? *later : first);
+                   });
 }
 
 // Gives the first local or remote batch from `from` on with the largest maximum timestamp.

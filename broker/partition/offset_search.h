@@ -44,6 +44,7 @@ class OffsetSearch {
   Offset EndFor(Isolation isolation) const;
   FoundOffset WithEpoch(Offset offset) const;
   void FindMaxTimestamp(Offset from, Isolation isolation, Done done);
+  void CompareWithLater(const FoundOffset& first, Offset from, Isolation isolation, Done done);
   void FindMaxTimestampBatch(Offset from, Isolation isolation, BatchDone done);
   void CompareWithRemote(std::optional<Bytes> local, Offset from, Isolation isolation,
                          BatchDone done);

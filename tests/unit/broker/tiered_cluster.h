@@ -114,13 +114,24 @@ class TieredClusterTest : public ::testing::Test {
   }
   void Write(int records, const std::string& topic = "t") {
     for (int i = 0; i < records; ++i) {
-      const std::shared_ptr<DataPartition> leader = Leader(topic);
-      ASSERT_THAT(Await<absl::StatusOr<ProduceResult>>([&](auto done) {
-                    leader->Produce(BatchAt(leader->high_watermark().value()).Build(), Acks::kAll,
-                                    cluster_.clock().Mono() + Millis(30'000), done);
-                  }),
-                  IsOk());
+      ASSERT_NO_FATAL_FAILURE(WriteBatch(BatchAt(Leader(topic)->high_watermark().value()), topic));
     }
+  }
+  void WriteBatch(const BatchBuilder& batch, const std::string& topic = "t") {
+    ASSERT_THAT(Await<absl::StatusOr<ProduceResult>>([&](auto done) {
+                  Leader(topic)->Produce(batch.Build(), Acks::kAll,
+                                         cluster_.clock().Mono() + Millis(30'000), done);
+                }),
+                IsOk());
+  }
+  void WriteTimestamps(const std::vector<int64_t>& timestamps_ms) {
+    BatchBuilder batch = BatchAt(0);
+    batch.base_timestamp_ms = 0;
+    batch.records.resize(timestamps_ms.size(), TestRecord(batch.records.front()));
+    for (size_t i = 0; i < timestamps_ms.size(); ++i) {
+      batch.records[i].timestamp_delta_ms = timestamps_ms[i];
+    }
+    WriteBatch(batch);
   }
 
   absl::StatusOr<ProduceResult> ProduceInTransaction(BatchBuilder batch, int32_t sequence,

@@ -72,24 +72,52 @@ TEST_F(TieredClusterTest, TheLargestTimestampIsThatOfTheFirstSuchRecordThatIsNot
   std::vector<int64_t> timestamps;
   Start();
   for (int index = 0; index < kBatches; ++index) {
-    BatchBuilder batch = BatchAt(0);
-    batch.base_timestamp_ms = now - index / 6;
-    batch.records.resize(3, batch.records.front());
-    for (auto& record : batch.records) {
-      record.timestamp_delta_ms = static_cast<int64_t>(random() % 12 == 0 ? 4 : random() % 3);
-      timestamps.push_back(batch.base_timestamp_ms + record.timestamp_delta_ms);
+    for (int record = 0; record < 3; ++record) {
+      const auto jitter_ms = static_cast<int64_t>(random() % 12 == 0 ? 4 : random() % 3);
+      timestamps.push_back(now - index / 6 + jitter_ms);
     }
-    ASSERT_THAT(Await<absl::StatusOr<ProduceResult>>([&](auto done) {
-                  Leader()->Produce(batch.Build(), Acks::kAll,
-                                    cluster_.clock().Mono() + Millis(30'000), done);
-                }),
-                IsOk());
+    WriteTimestamps({timestamps.end() - 3, timestamps.end()});
   }
   AwaitLocalStart(90);
   for (int64_t start = 0; start < std::ssize(timestamps); ++start) {
     ASSERT_TRUE(cluster_.DeleteRecords("t", Offset(start)));
     const auto largest = std::max_element(timestamps.begin() + start, timestamps.end());
     EXPECT_EQ(OffsetIn(Find(SpecialOffset::kMaxTimestamp)), largest - timestamps.begin()) << start;
+  }
+}
+
+TEST_F(TieredClusterTest, ARecordWithoutATimestampNeverHasTheLargestOne) {
+  Start();
+  WriteTimestamps({cluster_.clock().WallMs(), -1});
+  ASSERT_TRUE(cluster_.DeleteRecords("t", Offset(1)));
+  EXPECT_EQ(OffsetIn(Find(SpecialOffset::kMaxTimestamp)), -1);
+}
+
+// In each round, DeleteRecords overtakes the search at a later request to the store.
+TEST_F(TieredClusterTest, TheLargestTimestampIsRightForTheOldOrTheNewLogStartOffset) {
+  const int64_t now = cluster_.clock().WallMs();
+  timestamp_of_ = [now](int64_t offset) { return offset % 30 == 12 ? now + 100 : now; };
+  Start();
+  for (int64_t round = 0; round < 10; ++round) {
+    const int64_t base = 30 * round;
+    WriteTimestamps({now + 900, now + 5});
+    Write(28);
+    AwaitLocalStart(base + 16);
+    ASSERT_TRUE(cluster_.DeleteRecords("t", Offset(base + 1)));
+    int64_t reads = 0;
+    bucket_.fault = [&, leader = LeaderId()](Call call, const std::string&) {
+      if (call == Call::kGet && reads++ == round) {
+        cluster_.StallStore(leader, cluster_.clock().Mono() + Millis(500));
+      }
+      return Fault::kNone;
+    };
+    const auto found = Await<absl::StatusOr<FoundOffset>>([&](auto done) {
+      Leader()->FindSpecial(SpecialOffset::kMaxTimestamp, Isolation::kReadUncommitted, {}, done);
+      cluster_.RunUntil([&] { return reads > round; }, 100);
+      EXPECT_TRUE(cluster_.DeleteRecords("t", Offset(base + 13)));
+    });
+    Heal();
+    EXPECT_THAT(OffsetIn(found) - base, ::testing::AnyOf(12, 13)) << "round " << round;
   }
 }
 
