@@ -72,7 +72,6 @@ void OffsetSearch::FindSpecial(SpecialOffset which, Isolation isolation,
       if (has_uploads) found = WithEpoch(tier->end);
       break;
     case SpecialOffset::kMaxTimestamp:
-      if (absl::Status known = CheckEndKnown(isolation); !known.ok()) return std::move(done)(known);
       return FindMaxTimestamp(Offset(0), isolation, std::move(done));
   }
   std::move(done)(found);
@@ -106,22 +105,21 @@ void OffsetSearch::FindMaxTimestamp(Offset from, Isolation isolation, Done done)
 // Gives `first`, unless a record at or above `from` has a larger timestamp.
 void OffsetSearch::CompareWithLater(const FoundOffset& first, Offset from, Isolation isolation,
                                     Done done) {
-  FindMaxTimestamp(from, isolation,
-                   [=, this, done = std::move(done)](absl::StatusOr<FoundOffset> later) mutable {
-                     if (!later.ok() || first.timestamp_ms < 0)
-                       return std::move(done)(std::move(later));
-                     // A record with a larger timestamp may have been deleted together with
-                     // `first`.
-                     if (first.offset < context_.replica.log().start_offset()) {
-                       return FindMaxTimestamp(Offset(0), isolation, std::move(done));
-                     }
-                     std::move(done)(later->timestamp_ms > first.timestamp_ms ? *later : first);
-                   });
+  auto compare = [=, this, done = std::move(done)](absl::StatusOr<FoundOffset> later) mutable {
+    if (!later.ok() || first.timestamp_ms < 0) return std::move(done)(std::move(later));
+    // The record with the largest timestamp may have been deleted during the later search.
+    if (context_.replica.log().start_offset() > from) {
+      return FindMaxTimestamp(Offset(0), isolation, std::move(done));
+    }
+    std::move(done)(later->timestamp_ms > first.timestamp_ms ? *later : first);
+  };
+  FindMaxTimestamp(from, isolation, std::move(compare));
 }
 
 // Gives the first local or remote batch from `from` on with the largest maximum timestamp.
 void OffsetSearch::FindMaxTimestampBatch(Offset from, Isolation isolation, BatchDone done) {
   if (!context_.open) return std::move(done)(NotLeader());
+  if (absl::Status known = CheckEndKnown(isolation); !known.ok()) return std::move(done)(known);
   if (context_.DiskHangs()) return std::move(done)(context_.HungDiskError());
   const Offset end = EndFor(isolation);
   // A search reads the local log, which may not have written all committed records yet.

@@ -138,10 +138,12 @@ bool PartitionWriter::ProposeDeletion(PendingDeletion& pending) {
 void PartitionWriter::ApplyRetention(std::vector<storage::SegmentInfo> segments) {
   if (!leadership_.leading() || !leadership_.confirmed()) return;
   const storage::Log& log = context_.replica.log();
-  const Offset end =
-      Mutated(Mutation::kRetentionAboveCommit)
-          ? log.next_offset()
-          : producers_.EndFor(Isolation::kReadCommitted, context_.offsets.high_watermark());
+  // Without a producer state, the last stable offset would stop the retention.
+  const Isolation isolation =
+      producers_.is_damaged() ? Isolation::kReadUncommitted : Isolation::kReadCommitted;
+  const Offset end = Mutated(Mutation::kRetentionAboveCommit)
+                         ? log.next_offset()
+                         : producers_.EndFor(isolation, context_.offsets.high_watermark());
   const bool has_remote = !segments.empty();
   for (const storage::SegmentInfo& local : log.Segments()) {
     // A segment that is about to be deleted locally is already counted as a remote one.

@@ -30,6 +30,7 @@ constexpr size_t kBytesPerAborted = 256;
 // At a time, of the log at a start.
 constexpr size_t kReplayBytes = 1 << 20;
 constexpr Duration kReplayAgain = Millis(20);
+constexpr Duration kDamagedReplayDelay = Millis(1000);
 
 // With a ProducerState alone, as older builds read it; or with its size before it and a
 // TransactionIndex behind it.
@@ -91,6 +92,7 @@ void ProducerKeeper::OneLess() {
 // From the last snapshot, or from nothing.
 void ProducerKeeper::Restart() {
   ready_ = false;
+  is_damaged_ = false;
   state_ = ProducerState();
   transactions_ = TransactionIndex();
   first_sequences_.Clear();
@@ -176,6 +178,7 @@ void ProducerKeeper::TakeRow(Row row) {
 void ProducerKeeper::Replay() {
   const LogIndex last = replica_.core().last_index();
   if (Mutated(Mutation::kProducersForgotten)) next_ = last + 1;
+  if (is_damaged_ && next_ < replica_.log().first_index()) return Restart();
   next_ = std::max(next_, replica_.log().first_index());
   if (next_ > last) {
     ready_ = true;
@@ -193,13 +196,9 @@ void ProducerKeeper::Replay() {
 
 void ProducerKeeper::OnReplayed(uint64_t restart, absl::StatusOr<std::vector<LogEntry>> entries) {
   if (restart != restarts_) return;
-  if (storage::IsDamaged(entries.status()) && !std::exchange(is_damage_logged_, true)) {
-    LogError(
-        "{}: cannot rebuild the producer state from a damaged log; this replica serves no "
-        "idempotent or transactional producer and no read_committed consumer",
-        replica_.name());
-  }
-  if (!entries.ok() || entries->empty()) return ReplayLater();
+  if (storage::IsDamaged(entries.status())) return OnDamaged();
+  if (!entries.ok() || entries->empty()) return ReplayLater(kReplayAgain);
+  if (is_damaged_) return Restart();  // The log must keep its entries again.
   for (const LogEntry& entry : *entries) {
     // What was read may have been replaced meanwhile. Compaction keeps what matters here.
     const bool follows =
@@ -226,15 +225,29 @@ void ProducerKeeper::EndCleanedTransactions(LogIndex index) {
   state_.EndTransactions();
 }
 
+// Skipping the damage could hide an abort marker. The replay waits until the damaged segment is
+// deleted, which it must not prevent, and then begins again with the remaining segments.
+void ProducerKeeper::OnDamaged() {
+  if (!std::exchange(is_damaged_, true)) {
+    LogError(
+        "{}: cannot rebuild the producer state from a damaged log; this replica serves no "
+        "idempotent or transactional producer and no read_committed consumer until it is rebuilt "
+        "or the records below offset {} are deleted",
+        replica_.name(), replica_.log().SegmentEndOf(next_).value());
+    replica_.KeepFrom(LogIndex(INT64_MAX));
+  }
+  ReplayLater(kDamagedReplayDelay);
+}
+
 // The log may not have written yet what it has, or it has dropped its beginning.
-void ProducerKeeper::ReplayLater() {
+void ProducerKeeper::ReplayLater(Duration delay) {
   shard_.executor().Cancel(retry_timer_);
-  retry_timer_ = shard_.executor().PostAt(shard_.now() + kReplayAgain,
-                                          lifetime_.Guard([this, restart = restarts_] {
-                                            if (restart != restarts_) return;
-                                            retry_timer_ = kNoTimer;
-                                            Replay();
-                                          }));
+  retry_timer_ =
+      shard_.executor().PostAt(shard_.now() + delay, lifetime_.Guard([this, restart = restarts_] {
+        if (restart != restarts_) return;
+        retry_timer_ = kNoTimer;
+        Replay();
+      }));
 }
 
 // False when the state must be made again.

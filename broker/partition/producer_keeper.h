@@ -58,6 +58,8 @@ class ProducerKeeper {
 
   // Whether the state is that of the log. Until then nobody can tell new batches from old ones.
   bool ready() const { return ready_; }
+  // Whether damage in the log keeps the state from becoming ready.
+  bool is_damaged() const { return is_damaged_; }
   // As ProducerState's, only when ready. kThrottled: too many transactions. Also
   // kOutOfOrderSequence for a batch of an unknown producer that would overtake an earlier one (see
   // FirstSequences).
@@ -123,7 +125,8 @@ class ProducerKeeper {
   void Replay();
   void OnReplayed(uint64_t restart, absl::StatusOr<std::vector<LogEntry>> entries);
   void EndCleanedTransactions(LogIndex index);
-  void ReplayLater();
+  void OnDamaged();
+  void ReplayLater(Duration delay);
   bool Apply(const LogEntry& entry);
   bool KeepAsOf(const LogEntry& entry);
   bool SnapshotIsDue() const;
@@ -159,7 +162,7 @@ class ProducerKeeper {
   size_t under_way_ = 0;  // Jobs of the pool.
   Task closed_;
   bool closing_ = false;
-  bool is_damage_logged_ = false;
+  bool is_damaged_ = false;
   TimerId retry_timer_ = kNoTimer;
   Lifetime lifetime_;
 };

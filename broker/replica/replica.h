@@ -9,6 +9,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -207,6 +208,7 @@ class Replica final : public storage::LogObserver {
   void NoteAppended(const raft::Ready& ready, bool is_written);
   bool MayDelayCatchUp(NodeId follower) const;
   void ReadCopy(const CopyRequest& request, CopyDone done);
+  void OnCopyBegins(NodeId follower, LogIndex segment);
   void PaceRead(const raft::ReadRequest& request);
   void QueueRead(const raft::ReadRequest& request);
   TailMemory::Usage MeasureTail() const;
@@ -230,6 +232,12 @@ class Replica final : public storage::LogObserver {
   bool replaceable_ = false;  // The owner knows that another replica is to take this one's place.
   bool installing_ = false;   // The log is being replaced: the core must not change it.
   std::shared_ptr<LogCopy> copy_;
+  // The segment that each follower has last begun to copy, and how often.
+  struct CopyAttempts {
+    LogIndex segment;
+    uint64_t count = 0;
+  };
+  std::map<NodeId, CopyAttempts> copy_attempts_;
   CatchUpPacer pacer_;
   TailMemory::Usage reported_;
   // The last append for which there was no room, without its entries, and its sender.

@@ -1,4 +1,5 @@
 // Replica: how a follower that is behind gets the leader's entries or segments.
+#include <bit>
 #include <utility>
 
 #include "broker/replica/initial_state.h"
@@ -74,6 +75,7 @@ void Replica::ReadCopy(const CopyRequest& request, CopyDone done) {
     return std::move(done)(
         CopyReply{storage::EncodeManifest(log_->MakeManifest()), *std::move(snapshot), is_urgent});
   }
+  if (piece->position == 0) OnCopyBegins(request.requester, piece->base_index);
   log_->ReadSegment(piece->base_index, piece->position, piece->bytes_max,
                     [this, owner = lifetime_.token(), follower = request.requester, is_urgent,
                      done = std::move(done)](absl::StatusOr<Bytes> bytes) mutable {
@@ -82,6 +84,14 @@ void Replica::ReadCopy(const CopyRequest& request, CopyDone done) {
                       if (!bytes.ok()) return std::move(done)(bytes.status());
                       std::move(done)(CopyReply{std::string(bytes->view()), "", is_urgent});
                     });
+}
+
+// Only the follower verifies a copy, and it requests a damaged segment again. Other failures cause
+// repetitions too, so the leader verifies its segment at doubling intervals.
+void Replica::OnCopyBegins(NodeId follower, LogIndex segment) {
+  CopyAttempts& attempts = copy_attempts_[follower];
+  if (attempts.segment != segment) attempts = {segment};
+  if (++attempts.count > 1 && std::has_single_bit(attempts.count)) log_->VerifySegment(segment);
 }
 
 void Replica::Install(std::unique_ptr<storage::SegmentInstall> install, std::string snapshot,

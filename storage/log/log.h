@@ -160,6 +160,8 @@ class Log {
   // Syncs all writes that are not durable, without waiting for flush_ms.
   void Flush();
 
+  // The offset at which the segment with that entry ends.
+  Offset SegmentEndOf(LogIndex index) const { return segments_[SegmentOfIndex(index)]->end.offset; }
   // All segments that have their footer and lie below the durable end, in order.
   std::vector<SealedSegment> SealedSegments() const;
   // The entry behind the last segment that has its footer and ends at or before `index`; 0: none.
@@ -180,6 +182,9 @@ class Log {
   // Up to `bytes_max` of the file of the sealed segment that begins at `base`, from `position` on.
   // kNotFound if it is gone. Completes as Read does.
   void ReadSegment(LogIndex base, int64_t position, size_t bytes_max, BytesDone done);
+  // Verifies the sealed segment that begins at `base` on the pool, and notifies the observer if it
+  // is damaged.
+  void VerifySegment(LogIndex base);
   // Replaces the whole log by `install`, which must be complete. When `done` is called, ends, terms
   // and configurations are the new ones. Earlier writes that are not in it are forgotten, and the
   // observer hears nothing of them. Do not write meanwhile. After an error the log is as it was,

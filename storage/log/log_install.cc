@@ -6,6 +6,7 @@
 #include "common/mutation.h"
 #include "common/status.h"
 #include "storage/log/log.h"
+#include "storage/log/segment_check.h"
 
 namespace garam::storage {
 
@@ -61,6 +62,20 @@ void Log::ReadSegment(LogIndex base, int64_t position, size_t bytes_max, BytesDo
   pending_.SubmitBulk(
       [file = segment.file, position, count] { return ReadPiece(*file, position, count); },
       std::move(done));
+}
+
+void Log::VerifySegment(LogIndex base) {
+  const Segment& segment = *segments_[SegmentOfIndex(base)];
+  if (segment.header.base_index != base || !segment.sealed || damage_told_) return;
+  const ManifestSegment expected{segment.header, FooterOf(segment), segment.size_bytes()};
+  pending_.SubmitBulk(
+      [segment_file = segment.file, expected, terms = terms_]() -> absl::Status {
+        ASSIGN_OR_RETURN(const std::shared_ptr<File> file, segment_file->Get());
+        return CheckSegment(*file, expected, *terms);
+      },
+      [this, cuts = truncations_](absl::Status&& checked) {
+        if (cuts == truncations_) ReadFailed(checked).IgnoreError();
+      });
 }
 
 absl::StatusOr<Bytes> Log::ReadPiece(SegmentFile& segment, int64_t position, size_t count) {

@@ -18,6 +18,7 @@ namespace {
 constexpr size_t kReadBytes = 1 << 20;
 
 constexpr Duration kReadRetryDelay = Millis(20);
+constexpr Duration kDamagedReadRetryDelay = Millis(1000);
 
 // A takeover normally needs one round of replication, and after a start one pass over the log.
 constexpr Duration kTakeoverWaitMax = Millis(500);
@@ -164,7 +165,11 @@ void CoordinatorHost::OnRead(absl::StatusOr<std::vector<Bytes>> batches) {
             parts_.context.identity.name(), batches.status().ToString());
   }
   // A quorum may have committed records that this replica has not written to disk yet.
-  if (read_failed_) return read_retry_.ArmNoLaterThan(parts_.context.shard.now() + kReadRetryDelay);
+  if (read_failed_) {
+    const Duration delay =
+        storage::IsDamaged(batches.status()) ? kDamagedReadRetryDelay : kReadRetryDelay;
+    return read_retry_.ArmNoLaterThan(parts_.context.shard.now() + delay);
+  }
   for (const Bytes& batch : *batches) Apply(batch);
   CompleteApplied();
   if (!stepping_) ApplyCommitted();

@@ -31,6 +31,7 @@ class ProducerKeeperTest : public ::testing::Test {
       config.cleaner.backoff = Millis(1000);
       config.cleaner.dedupe_bytes = dedupe_bytes_;
       config.producer_expiration = expiration_;
+      config.retention_check_every = Millis(200);
     };
   }
   void Start(const std::map<std::string, std::string>& configs = {}) {
@@ -106,6 +107,20 @@ class ProducerKeeperTest : public ::testing::Test {
       ASSERT_THAT(Produce(batch), IsOk());
     }
   }
+  // An aborted transaction begins before the damage and continues after it, at offset 7.
+  void CrashWithDamageInTheSecondSegment() {
+    ASSERT_THAT(WriteInTransaction(kWriter, 0), IsOk());
+    for (int i = 0; i < 3; ++i) EndSegment();
+    ASSERT_THAT(WriteInTransaction(kWriter, 1), IsOk());
+    Abort(kWriter);
+    cluster_.RunUntil([] { return false; }, 3000);
+    cluster_.Kill(kNode);
+    cluster_.files(kNode).FlipBit(cluster_.SegmentsOf(kNode, "t").at(1), 5000, 3);
+    cluster_.Start(kNode);
+    ASSERT_TRUE(cluster_.RunUntil([&] { return cluster_.LeaderOf("t") == kNode; }));
+    const auto& partition = dynamic_cast<DataPartition&>(*cluster_.PartitionOn(kNode, "t"));
+    ASSERT_FALSE(cluster_.RunUntil([&] { return partition.producers().ready(); }, 3000));
+  }
   Offset CleanBefore() { return Leader().replica().log().clean_point().before; }
   std::vector<AbortedTransaction> Aborted() {
     return Leader().producers().transactions().AbortedIn(Offset(0), Offset(INT64_MAX));
@@ -116,6 +131,24 @@ class ProducerKeeperTest : public ::testing::Test {
   Duration expiration_ = std::chrono::hours(24);
   int keys_ = 0;
 };
+
+TEST_F(ProducerKeeperTest, DeletingTheRecordsOfADamagedSegmentLetsTheReplayEnd) {
+  Start();
+  ASSERT_NO_FATAL_FAILURE(CrashWithDamageInTheSecondSegment());
+  ASSERT_TRUE(cluster_.DeleteRecords("t", Offset(3)));
+  EXPECT_THAT(Aborted(), ElementsAre(AbortedTransaction{kWriter.id, Offset(7), Offset(8)}));
+  EXPECT_THAT(Produce(Batch({6, 0}, 0)), IsOk());
+  Crash();
+  EXPECT_THAT(Aborted(), ElementsAre(AbortedTransaction{kWriter.id, Offset(7), Offset(8)}));
+}
+
+TEST_F(ProducerKeeperTest, TheRetentionDeletesADamagedSegmentThatStopsTheReplay) {
+  Start({{"retention.ms", "60000"}});
+  ASSERT_NO_FATAL_FAILURE(CrashWithDamageInTheSecondSegment());
+  cluster_.RunUntil([] { return false; }, 60'000);
+  EXPECT_EQ(Leader().start_offset(), Offset(9));
+  EXPECT_THAT(Produce(Batch({6, 0}, 0)), IsOk());
+}
 
 TEST_F(ProducerKeeperTest, ACrashKeepsAnAbortInThePartOfASegmentThatCompactionDidNotReach) {
   dedupe_bytes_ = 200;  // Seven keys.

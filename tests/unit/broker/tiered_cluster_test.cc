@@ -93,6 +93,36 @@ TEST_F(TieredClusterTest, ARecordWithoutATimestampNeverHasTheLargestOne) {
   EXPECT_EQ(OffsetIn(Find(SpecialOffset::kMaxTimestamp)), -1);
 }
 
+// A restart would give offset 2, and frequent deletions would keep the search from ending.
+TEST_F(TieredClusterTest, ADeletionInsideTheFirstBatchDoesNotRestartTheLargestTimestampSearch) {
+  const int64_t now = cluster_.clock().WallMs();
+  timestamp_of_ = [now](int64_t offset) { return offset == 80 ? now + 3 : now; };
+  Start();
+  WriteTimestamps({now + 900, now + 5, now + 4});
+  Write(100);
+  AwaitLocalStart(84);
+  ASSERT_TRUE(cluster_.DeleteRecords("t", Offset(1)));
+  bool is_stalled = false;
+  // The first search does not read this far ahead.
+  std::string key;
+  for (const auto& [segment, name] : Segments()) {
+    if (segment.base <= Offset(80)) key = name;
+  }
+  bucket_.fault = [&, leader = LeaderId()](Call call, const std::string& read) {
+    if (call == Call::kGet && read == key && !std::exchange(is_stalled, true)) {
+      cluster_.StallStore(leader, cluster_.clock().Mono() + Millis(500));
+    }
+    return Fault::kNone;
+  };
+  const auto found = Await<absl::StatusOr<FoundOffset>>([&](auto done) {
+    Leader()->FindSpecial(SpecialOffset::kMaxTimestamp, Isolation::kReadUncommitted, {}, done);
+    EXPECT_TRUE(cluster_.RunUntil([&] { return is_stalled; }));
+    EXPECT_TRUE(cluster_.DeleteRecords("t", Offset(2)));
+  });
+  Heal();
+  EXPECT_EQ(OffsetIn(found), 1);
+}
+
 // In each round, DeleteRecords overtakes the search at a later request to the store.
 TEST_F(TieredClusterTest, TheLargestTimestampIsRightForTheOldOrTheNewLogStartOffset) {
   const int64_t now = cluster_.clock().WallMs();
