@@ -15,6 +15,12 @@ namespace {
 
 // The timestamp of a search that matches every record except transaction markers.
 constexpr int64_t kAnyDataRecord = std::numeric_limits<int64_t>::min();
+// A search needs more than two rounds only if records are deleted while it runs.
+constexpr int kMaxTimestampRoundsMax = 4;
+
+absl::Status Overtaken() {
+  return MakeError(Errc::kLeaderNotReady, "records were deleted during the search; try again");
+}
 
 absl::Status LeaderIsNew() {
   return MakeError(Errc::kLeaderNotReady, "the new leader is not ready yet; try again");
@@ -72,7 +78,7 @@ void OffsetSearch::FindSpecial(SpecialOffset which, Isolation isolation,
       if (has_uploads) found = WithEpoch(tier->end);
       break;
     case SpecialOffset::kMaxTimestamp:
-      return FindMaxTimestamp(Offset(0), isolation, std::move(done));
+      return FindMaxTimestamp(Offset(0), {isolation}, std::move(done));
   }
   std::move(done)(found);
 }
@@ -81,8 +87,8 @@ FoundOffset OffsetSearch::WithEpoch(Offset offset) const {
   return {.offset = offset, .leader_epoch = context_.Epochs().TermOfOffset(offset)};
 }
 
-void OffsetSearch::FindMaxTimestamp(Offset from, Isolation isolation, Done done) {
-  auto search_batch = [this, isolation, done = std::move(done)](Batch found) mutable {
+void OffsetSearch::FindMaxTimestamp(Offset from, MaxSearch search, Done done) {
+  auto search_batch = [this, search, done = std::move(done)](Batch found) mutable {
     if (!found.ok()) return std::move(done)(found.status());
     if (!found->has_value()) return std::move(done)(FoundOffset());
     const Bytes batch = **std::move(found);
@@ -96,43 +102,45 @@ void OffsetSearch::FindMaxTimestamp(Offset from, Isolation isolation, Done done)
         return std::move(done)(first);
       }
       // The batch's maximum timestamp belongs to a deleted record.
-      CompareWithLater(first, header.next_offset(), isolation, std::move(done));
+      CompareWithLater(first, header.next_offset(), search, std::move(done));
     });
   };
-  FindMaxTimestampBatch(from, isolation, std::move(search_batch));
+  FindMaxTimestampBatch(from, search, std::move(search_batch));
 }
 
 // Gives `first`, unless a record at or above `from` has a larger timestamp.
-void OffsetSearch::CompareWithLater(const FoundOffset& first, Offset from, Isolation isolation,
+void OffsetSearch::CompareWithLater(const FoundOffset& first, Offset from, MaxSearch search,
                                     Done done) {
   auto compare = [=, this, done = std::move(done)](absl::StatusOr<FoundOffset> later) mutable {
     if (!later.ok() || first.timestamp_ms < 0) return std::move(done)(std::move(later));
     // The record with the largest timestamp may have been deleted during the later search.
     if (context_.replica.log().start_offset() > from) {
-      return FindMaxTimestamp(Offset(0), isolation, std::move(done));
+      return FindMaxTimestamp(Offset(0), search.Next(), std::move(done));
     }
     std::move(done)(later->timestamp_ms > first.timestamp_ms ? *later : first);
   };
-  FindMaxTimestamp(from, isolation, std::move(compare));
+  FindMaxTimestamp(from, search.Next(), std::move(compare));
 }
 
 // Gives the first local or remote batch from `from` on with the largest maximum timestamp.
-void OffsetSearch::FindMaxTimestampBatch(Offset from, Isolation isolation, BatchDone done) {
+void OffsetSearch::FindMaxTimestampBatch(Offset from, MaxSearch search, BatchDone done) {
   if (!context_.open) return std::move(done)(NotLeader());
-  if (absl::Status known = CheckEndKnown(isolation); !known.ok()) return std::move(done)(known);
+  if (search.round > kMaxTimestampRoundsMax) return std::move(done)(Overtaken());
+  if (absl::Status known = CheckEndKnown(search.isolation); !known.ok())
+    return std::move(done)(known);
   if (context_.DiskHangs()) return std::move(done)(context_.HungDiskError());
-  const Offset end = EndFor(isolation);
+  const Offset end = EndFor(search.isolation);
   // A search reads the local log, which may not have written all committed records yet.
   if (context_.replica.log().written_offset() < end) return std::move(done)(StillWriting());
   context_.replica.log().FindMaxTimestampBatch(
-      from, end, [this, from, isolation, done = std::move(done)](Batch local) mutable {
+      from, end, [this, from, search, done = std::move(done)](Batch local) mutable {
         if (!local.ok()) return std::move(done)(ToClientError(local.status()));
         if (!context_.IsRemote(from)) return std::move(done)(std::move(local));
-        CompareWithRemote(*std::move(local), from, isolation, std::move(done));
+        CompareWithRemote(*std::move(local), from, search, std::move(done));
       });
 }
 
-void OffsetSearch::CompareWithRemote(std::optional<Bytes> local, Offset from, Isolation isolation,
+void OffsetSearch::CompareWithRemote(std::optional<Bytes> local, Offset from, MaxSearch search,
                                      BatchDone done) {
   const storage::TierStatePtr& tier = context_.replica.log().tier();
   if (context_.remote == nullptr || tier == nullptr) return std::move(done)(LeaderIsNew());
@@ -151,7 +159,7 @@ void OffsetSearch::CompareWithRemote(std::optional<Bytes> local, Offset from, Is
               if (found->batch) return std::move(done)(found->batch);
               // The batch has been deleted meanwhile, or it is in a remote segment's local part.
               if (context_.replica.log().start_offset() == start) return std::move(done)(local);
-              FindMaxTimestampBatch(from, isolation, std::move(done));
+              FindMaxTimestampBatch(from, search.Next(), std::move(done));
             });
       });
 }

@@ -39,15 +39,21 @@ class OffsetSearch {
   using Position = absl::StatusOr<std::optional<RecordPosition>>;
   using Batch = absl::StatusOr<std::optional<Bytes>>;
   using BatchDone = absl::AnyInvocable<void(Batch) &&>;
+  // A search for the largest timestamp, and how often it has looked for a batch.
+  struct MaxSearch {
+    Isolation isolation;
+    int round = 1;
+
+    MaxSearch Next() const { return {isolation, round + 1}; }
+  };
 
   absl::Status CheckEndKnown(Isolation isolation) const;
   Offset EndFor(Isolation isolation) const;
   FoundOffset WithEpoch(Offset offset) const;
-  void FindMaxTimestamp(Offset from, Isolation isolation, Done done);
-  void CompareWithLater(const FoundOffset& first, Offset from, Isolation isolation, Done done);
-  void FindMaxTimestampBatch(Offset from, Isolation isolation, BatchDone done);
-  void CompareWithRemote(std::optional<Bytes> local, Offset from, Isolation isolation,
-                         BatchDone done);
+  void FindMaxTimestamp(Offset from, MaxSearch search, Done done);
+  void CompareWithLater(const FoundOffset& first, Offset from, MaxSearch search, Done done);
+  void FindMaxTimestampBatch(Offset from, MaxSearch search, BatchDone done);
+  void CompareWithRemote(std::optional<Bytes> local, Offset from, MaxSearch search, BatchDone done);
   void SearchFrom(Offset from, int64_t timestamp_ms, Isolation isolation, Done done);
   void SearchRemote(Offset from, int64_t timestamp_ms, Isolation isolation, Done done);
   void SearchBatch(const Bytes& batch, Offset from, int64_t timestamp_ms, Isolation isolation,

@@ -53,7 +53,7 @@ class PartitionWriter {
   // Advances the log start offset past the records that exceed the retention limits.
   // `segments` are those that are only in the object store.
   void ApplyRetention(std::vector<storage::SegmentInfo> segments);
-  // Rolls the active segment if it has records, and no proposal is waiting to be appended.
+  // A leader rolls the active segment if it has records, and no proposal is waiting to be appended.
   void RollActiveSegment();
   // The tier state, which may be null, and the log start offset once all proposals are committed.
   storage::TierStatePtr LatestTier() const;

@@ -76,6 +76,7 @@ absl::Status PartitionWriter::ProposeTier(storage::TierState state) {
 }
 
 void PartitionWriter::RollActiveSegment() {
+  if (!leadership_.leading() || !leadership_.confirmed()) return;
   const storage::Log& log = context_.replica.log();
   const storage::SegmentInfo active = log.last_segment();
   if (active.next_offset == active.base_offset ||

@@ -92,7 +92,7 @@ void ProducerKeeper::OneLess() {
 // From the last snapshot, or from nothing.
 void ProducerKeeper::Restart() {
   ready_ = false;
-  is_damaged_ = false;
+  is_damaged_ = is_damage_logged_ = false;
   state_ = ProducerState();
   transactions_ = TransactionIndex();
   first_sequences_.Clear();
@@ -178,7 +178,7 @@ void ProducerKeeper::TakeRow(Row row) {
 void ProducerKeeper::Replay() {
   const LogIndex last = replica_.core().last_index();
   if (Mutated(Mutation::kProducersForgotten)) next_ = last + 1;
-  if (is_damaged_ && next_ < replica_.log().first_index()) return Restart();
+  if (is_damaged_ && (next_ < replica_.log().first_index() || next_ > last)) return Restart();
   next_ = std::max(next_, replica_.log().first_index());
   if (next_ > last) {
     ready_ = true;
@@ -228,15 +228,22 @@ void ProducerKeeper::EndCleanedTransactions(LogIndex index) {
 // Skipping the damage could hide an abort marker. The replay waits until the damaged segment is
 // deleted, which it must not prevent, and then begins again with the remaining segments.
 void ProducerKeeper::OnDamaged() {
-  if (!std::exchange(is_damaged_, true)) {
+  is_damaged_ = true;
+  KeepLogFrom(next_);
+  const storage::Log& log = replica_.log();
+  if (next_ >= log.last_segment().base_index) {
+    events_.roll();
+  } else if (!std::exchange(is_damage_logged_, true)) {
     LogError(
-        "{}: cannot rebuild the producer state from a damaged log; this replica serves no "
-        "idempotent or transactional producer and no read_committed consumer until it is rebuilt "
-        "or the records below offset {} are deleted",
-        replica_.name(), replica_.log().SegmentEndOf(next_).value());
-    replica_.KeepFrom(LogIndex(INT64_MAX));
+        "{}: cannot rebuild the producer state from a damaged log; producers and read_committed "
+        "consumers wait until this replica is rebuilt or the records below offset {} are deleted",
+        replica_.name(), log.SegmentEndOf(next_).value());
   }
   ReplayLater(kDamagedReplayDelay);
+}
+
+void ProducerKeeper::KeepLogFrom(LogIndex index) {
+  replica_.KeepFrom(is_damaged_ ? LogIndex(INT64_MAX) : index);
 }
 
 // The log may not have written yet what it has, or it has dropped its beginning.
@@ -382,7 +389,7 @@ void ProducerKeeper::MaybeSave() {
 void ProducerKeeper::Save(Snapshot snapshot) {
   if (saving_) return;
   // What came beside a copy that was not needed in the end has it all.
-  if (snapshot.through <= row_through_) return replica_.KeepFrom(snapshot.through + 1);
+  if (snapshot.through <= row_through_) return KeepLogFrom(snapshot.through + 1);
   saving_ = true;
   const LogIndex through = snapshot.through;
   // Unsynced: should it be lost, the one before it serves, and the log still has the rest.
@@ -402,7 +409,7 @@ void ProducerKeeper::Save(Snapshot snapshot) {
 // The log may forget what the row has.
 void ProducerKeeper::OnStored(LogIndex through) {
   row_through_ = through;
-  replica_.KeepFrom(through + 1);
+  KeepLogFrom(through + 1);
 }
 
 void ProducerKeeper::OnArrived(const ProducerIdentity& producer, int32_t base_sequence) {

@@ -46,6 +46,8 @@ class ProducerKeeper {
     std::function<void()> on_ready;
     // A leader is to append a kExpireProducers with this index.
     std::function<void(LogIndex before)> expire;
+    // A leader should roll the active segment, which is damaged and cannot be deleted otherwise.
+    std::function<void()> roll;
   };
 
   ProducerKeeper(Shard& shard, Replica& replica, Events events);
@@ -126,6 +128,7 @@ class ProducerKeeper {
   void OnReplayed(uint64_t restart, absl::StatusOr<std::vector<LogEntry>> entries);
   void EndCleanedTransactions(LogIndex index);
   void OnDamaged();
+  void KeepLogFrom(LogIndex index);
   void ReplayLater(Duration delay);
   bool Apply(const LogEntry& entry);
   bool KeepAsOf(const LogEntry& entry);
@@ -163,6 +166,7 @@ class ProducerKeeper {
   Task closed_;
   bool closing_ = false;
   bool is_damaged_ = false;
+  bool is_damage_logged_ = false;
   TimerId retry_timer_ = kNoTimer;
   Lifetime lifetime_;
 };

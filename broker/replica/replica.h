@@ -208,7 +208,7 @@ class Replica final : public storage::LogObserver {
   void NoteAppended(const raft::Ready& ready, bool is_written);
   bool MayDelayCatchUp(NodeId follower) const;
   void ReadCopy(const CopyRequest& request, CopyDone done);
-  void OnCopyBegins(NodeId follower, LogIndex segment);
+  void OnPieceRequested(NodeId follower, const CopyRequest::Piece& piece);
   void PaceRead(const raft::ReadRequest& request);
   void QueueRead(const raft::ReadRequest& request);
   TailMemory::Usage MeasureTail() const;
@@ -232,12 +232,13 @@ class Replica final : public storage::LogObserver {
   bool replaceable_ = false;  // The owner knows that another replica is to take this one's place.
   bool installing_ = false;   // The log is being replaced: the core must not change it.
   std::shared_ptr<LogCopy> copy_;
-  // The segment that each follower has last begun to copy, and how often.
-  struct CopyAttempts {
+  // A follower's last request for a piece, and how often it has gone back in that segment.
+  struct CopyProgress {
     LogIndex segment;
-    uint64_t count = 0;
+    int64_t position = -1;
+    uint64_t repetitions = 0;
   };
-  std::map<NodeId, CopyAttempts> copy_attempts_;
+  std::map<NodeId, CopyProgress> copy_progress_;
   CatchUpPacer pacer_;
   TailMemory::Usage reported_;
   // The last append for which there was no room, without its entries, and its sender.

@@ -75,7 +75,7 @@ void Replica::ReadCopy(const CopyRequest& request, CopyDone done) {
     return std::move(done)(
         CopyReply{storage::EncodeManifest(log_->MakeManifest()), *std::move(snapshot), is_urgent});
   }
-  if (piece->position == 0) OnCopyBegins(request.requester, piece->base_index);
+  OnPieceRequested(request.requester, *piece);
   log_->ReadSegment(piece->base_index, piece->position, piece->bytes_max,
                     [this, owner = lifetime_.token(), follower = request.requester, is_urgent,
                      done = std::move(done)](absl::StatusOr<Bytes> bytes) mutable {
@@ -86,12 +86,13 @@ void Replica::ReadCopy(const CopyRequest& request, CopyDone done) {
                     });
 }
 
-// Only the follower verifies a copy, and it requests a damaged segment again. Other failures cause
+// Only the follower verifies a copy, and it requests damaged bytes again. Other failures cause
 // repetitions too, so the leader verifies its segment at doubling intervals.
-void Replica::OnCopyBegins(NodeId follower, LogIndex segment) {
-  CopyAttempts& attempts = copy_attempts_[follower];
-  if (attempts.segment != segment) attempts = {segment};
-  if (++attempts.count > 1 && std::has_single_bit(attempts.count)) log_->VerifySegment(segment);
+void Replica::OnPieceRequested(NodeId follower, const CopyRequest::Piece& piece) {
+  CopyProgress& progress = copy_progress_[follower];
+  if (progress.segment != piece.base_index) progress = {piece.base_index};
+  const bool repeats = piece.position <= std::exchange(progress.position, piece.position);
+  if (repeats && std::has_single_bit(++progress.repetitions)) log_->VerifySegment(piece.base_index);
 }
 
 void Replica::Install(std::unique_ptr<storage::SegmentInstall> install, std::string snapshot,

@@ -261,6 +261,7 @@ class Log {
 
   // log_install.cc.
   LogIndex LastSealedIndex() const;
+  bool IsSealedAndDurable(const Segment& segment) const;
   static absl::StatusOr<Bytes> ReadPiece(SegmentFile& segment, int64_t position, size_t count);
   void TakeInstalled(RecoveredLog found);
 

@@ -34,6 +34,26 @@ class CopyClusterTest : public ::testing::Test {
       ++number;
     }
   }
+  // Only the copy reads the leader's segment that `damage` changes.
+  void ExpectCopyDespite(
+      absl::FunctionRef<void(storage::FakeFileSystem&, const std::string&)> damage) {
+    cluster_.adjust = [](BrokerConfig& config) { config.scrub_bytes_per_second = 0; };
+    cluster_.StartAll();
+    ASSERT_TRUE(cluster_.CreateTopic("t", {{"segment.bytes", "1048576"}}));
+    Write(1);
+    const NodeId away = NotLeading();
+    cluster_.Kill(away);
+    Write(7);
+    ASSERT_TRUE(cluster_.DeleteRecords("t", Offset(4)));
+    cluster_.RunUntil([] { return false; }, 1000);
+    const NodeId damaged = cluster_.LeaderOf("t");
+    damage(cluster_.files(damaged), cluster_.SegmentsOf(damaged, "t").at(1));
+    cluster_.Start(away);
+    ASSERT_TRUE(cluster_.RunUntil([&] { return cluster_.IsrOf("t").size() == 3; }, 30'000));
+    EXPECT_NE(cluster_.LeaderOf("t"), damaged);
+    ASSERT_TRUE(cluster_.LetLead("t", away));
+    ExpectRecords(5, 8);
+  }
 
   TestCluster cluster_{3};
   int written_ = 0;
@@ -55,23 +75,14 @@ TEST_F(CopyClusterTest, AReplicaThatWasAwayWhileTheLogStartMovedCopiesSegmentsAn
   ExpectRecords(5, 9);
 }
 
-TEST_F(CopyClusterTest, ALeaderFindsTheDamageThatMakesACopyFail) {
-  cluster_.adjust = [](BrokerConfig& config) { config.scrub_bytes_per_second = 0; };
-  cluster_.StartAll();
-  ASSERT_TRUE(cluster_.CreateTopic("t", {{"segment.bytes", "1048576"}}));
-  Write(1);
-  const NodeId away = NotLeading();
-  cluster_.Kill(away);
-  Write(7);
-  ASSERT_TRUE(cluster_.DeleteRecords("t", Offset(4)));
-  cluster_.RunUntil([] { return false; }, 1000);
-  const NodeId damaged = cluster_.LeaderOf("t");
-  cluster_.files(damaged).FlipBit(cluster_.SegmentsOf(damaged, "t").at(1), 300'000, 3);
-  cluster_.Start(away);
-  ASSERT_TRUE(cluster_.RunUntil([&] { return cluster_.IsrOf("t").size() == 3; }, 30'000));
-  EXPECT_NE(cluster_.LeaderOf("t"), damaged);
-  ASSERT_TRUE(cluster_.LetLead("t", away));
-  ExpectRecords(5, 8);
+TEST_F(CopyClusterTest, ALeaderFindsTheFlippedBitThatMakesACopyFail) {
+  ExpectCopyDespite([](auto& files, const std::string& path) { files.FlipBit(path, 300'000, 3); });
+}
+
+TEST_F(CopyClusterTest, ALeaderFindsTheTruncatedSegmentThatMakesACopyFail) {
+  ExpectCopyDespite([](auto& files, const std::string& path) {
+    files.SetContent(path, files.Content(path).substr(0, 300'000));
+  });
 }
 
 TEST_F(CopyClusterTest, ACopyGoesOnAfterItsReceiverWasKilledInTheMiddle) {

@@ -113,9 +113,15 @@ class ProducerKeeperTest : public ::testing::Test {
     for (int i = 0; i < 3; ++i) EndSegment();
     ASSERT_THAT(WriteInTransaction(kWriter, 1), IsOk());
     Abort(kWriter);
-    cluster_.RunUntil([] { return false; }, 3000);
+    CrashWithDamageIn(1);
+  }
+  void CrashWithDamageIn(size_t segment) {
+    cluster_.RunUntil([] { return false; }, 15'000);
     cluster_.Kill(kNode);
-    cluster_.files(kNode).FlipBit(cluster_.SegmentsOf(kNode, "t").at(1), 5000, 3);
+    cluster_.files(kNode).FlipBit(cluster_.SegmentsOf(kNode, "t").at(segment), 5000, 3);
+    StartWithDamage();
+  }
+  void StartWithDamage() {
     cluster_.Start(kNode);
     ASSERT_TRUE(cluster_.RunUntil([&] { return cluster_.LeaderOf("t") == kNode; }));
     const auto& partition = dynamic_cast<DataPartition&>(*cluster_.PartitionOn(kNode, "t"));
@@ -140,6 +146,40 @@ TEST_F(ProducerKeeperTest, DeletingTheRecordsOfADamagedSegmentLetsTheReplayEnd) 
   EXPECT_THAT(Produce(Batch({6, 0}, 0)), IsOk());
   Crash();
   EXPECT_THAT(Aborted(), ElementsAre(AbortedTransaction{kWriter.id, Offset(7), Offset(8)}));
+}
+
+TEST_F(ProducerKeeperTest, AnActiveSegmentThatStopsTheReplayIsRolledSoThatItCanBeDeleted) {
+  Start({{"segment.bytes", "16777216"}});
+  // A start verifies only the last writes.
+  BatchBuilder batch = Batch({}, -1);
+  batch.records[0].value = std::string(10'000, '.');
+  for (int i = 0; i < 300; ++i) {
+    ASSERT_THAT(Produce(batch), IsOk());
+    cluster_.RunUntil([] { return false; }, 100);
+  }
+  ASSERT_NO_FATAL_FAILURE(CrashWithDamageIn(0));
+  ASSERT_TRUE(cluster_.DeleteRecords("t", Offset(300)));
+  EXPECT_THAT(Produce(Batch({6, 0}, 0)), IsOk());
+}
+
+TEST_F(ProducerKeeperTest, ASnapshotFromBeforeTheDamageDoesNotKeepTheDamagedSegment) {
+  Start();
+  for (int i = 0; i < 6; ++i) EndSegment();
+  cluster_.RunUntil([] { return false; }, 15'000);
+  const RaftGroupId group = Leader().group();
+  cluster_.Kill(kNode);
+  // Without its snapshot, the replay begins at the first segment, and takes one after the eighth.
+  storage::KvBatch deletion;
+  deletion.Delete(storage::KvFamily::kPartition, ProducerKeeper::RowKey(group));
+  ASSERT_THAT(cluster_.rows(kNode).Write(deletion, /*sync=*/true), IsOk());
+  cluster_.files(kNode).FlipBit(cluster_.SegmentsOf(kNode, "t").at(10), 5000, 3);
+  ASSERT_NO_FATAL_FAILURE(StartWithDamage());
+  std::optional<Offset> acknowledged;
+  ASSERT_TRUE(cluster_.Produce("t", "plain", &acknowledged));
+  cluster_.RunUntil([] { return false; }, 100);
+  ASSERT_TRUE(acknowledged.has_value());
+  ASSERT_TRUE(cluster_.DeleteRecords("t", Offset(11)));
+  EXPECT_THAT(Produce(Batch({6, 0}, 0)), IsOk());
 }
 
 TEST_F(ProducerKeeperTest, TheRetentionDeletesADamagedSegmentThatStopsTheReplay) {

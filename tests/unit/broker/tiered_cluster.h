@@ -27,7 +27,7 @@ class TieredClusterTest : public ::testing::Test {
   TieredClusterTest() {
     cluster_.adjust = [this](BrokerConfig& config) {
       config.retention_check_every = Millis(200);
-      config.topic_defaults["segment.bytes"] = "1024";
+      config.topic_defaults["segment.bytes"] = segment_bytes_;
       config.topic_defaults["file.delete.delay.ms"] = "100";
       config.tiering = settings_;
       if (config.node_id == without_store_) config.tiering.enabled = false;
@@ -246,6 +246,7 @@ class TieredClusterTest : public ::testing::Test {
                             .block_bytes = 300,
                             .page_keys = 3};
   NodeId without_store_ = kNoNode;
+  std::string segment_bytes_ = "1024";
   char padding_ = '.';
   std::function<int64_t(int64_t offset)> timestamp_of_;
   TestCluster cluster_{3};

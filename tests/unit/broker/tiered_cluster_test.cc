@@ -123,6 +123,32 @@ TEST_F(TieredClusterTest, ADeletionInsideTheFirstBatchDoesNotRestartTheLargestTi
   EXPECT_EQ(OffsetIn(found), 1);
 }
 
+TEST_F(TieredClusterTest, ASearchThatDeletionsKeepOvertakingEndsWithARetriableError) {
+  const int64_t now = cluster_.clock().WallMs();
+  segment_bytes_ = "16384";
+  Start();
+  for (int64_t i = 0; i < 120; ++i) WriteTimestamps({now - i, now - 200});
+  AwaitLocalStart(100);
+  const std::shared_ptr<DataPartition> leader = Leader();
+  bool is_stalled = false;
+  bucket_.fault = [&, node = LeaderId()](Call call, const std::string&) {
+    if (call == Call::kGet) cluster_.StallStore(node, cluster_.clock().Mono() + Millis(50));
+    is_stalled |= call == Call::kGet;
+    return Fault::kNone;
+  };
+  std::optional<absl::StatusOr<FoundOffset>> found;
+  leader->FindSpecial(SpecialOffset::kMaxTimestamp, Isolation::kReadUncommitted, {},
+                      [&found](auto result) { found = std::move(result); });
+  for (int64_t start = 1; start < 60 && !found; start += 2) {
+    ASSERT_TRUE(cluster_.DeleteRecords("t", Offset(start)));
+    is_stalled = false;
+    cluster_.RunUntil([&] { return is_stalled || found; }, 1000);
+  }
+  Heal();
+  ASSERT_TRUE(found.has_value());
+  EXPECT_THAT(*found, FailsWith(Errc::kLeaderNotReady));
+}
+
 // In each round, DeleteRecords overtakes the search at a later request to the store.
 TEST_F(TieredClusterTest, TheLargestTimestampIsRightForTheOldOrTheNewLogStartOffset) {
   const int64_t now = cluster_.clock().WallMs();

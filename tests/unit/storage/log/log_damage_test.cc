@@ -194,6 +194,18 @@ TEST_F(LogDamageTest, AnEntryWhoseKindHasChangedToAGapIsDamage) {
   EXPECT_EQ(observer_.damages, 1);
 }
 
+TEST_F(LogDamageTest, ASegmentWhoseFooterIsNotWrittenYetIsNotDamaged) {
+  Open();
+  Append("a");
+  AppendRoll();
+  Settle();
+  Write({Batch("b")});  // This write occupies the pool, so the footer waits in the queue.
+  log_->OnCommitted(log_->last_index());
+  log_->VerifySegment(log_->first_index());
+  Settle();
+  EXPECT_EQ(observer_.damages, 0);
+}
+
 TEST_F(LogDamageTest, AFooterWhoseLargestTimestampIsOutsideItsSegmentIsDamage) {
   FillThreeSegments();
   Open();
