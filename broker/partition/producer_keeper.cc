@@ -92,7 +92,10 @@ void ProducerKeeper::OneLess() {
 // From the last snapshot, or from nothing.
 void ProducerKeeper::Restart() {
   ready_ = false;
-  is_damaged_ = is_damage_logged_ = false;
+  is_damaged_ = false;
+  if (std::exchange(is_damage_logged_, false)) {
+    LogInfo("{}: rebuilding the producer state again", replica_.name());
+  }
   state_ = ProducerState();
   transactions_ = TransactionIndex();
   first_sequences_.Clear();
@@ -225,21 +228,22 @@ void ProducerKeeper::EndCleanedTransactions(LogIndex index) {
   state_.EndTransactions();
 }
 
-// Skipping the damage could hide an abort marker. The replay waits until the damaged segment is
-// deleted, which it must not prevent, and then begins again with the remaining segments.
+// Skipping the damage could hide an abort marker. The only replica waits until the damaged segment
+// is deleted, which it must not prevent, and then begins again with the remaining segments.
 void ProducerKeeper::OnDamaged() {
+  ReplayLater(kDamagedReplayDelay);
+  if (replica_.core().configuration().VoterNodes().size() > 1) return;  // It will be rebuilt.
   is_damaged_ = true;
   KeepLogFrom(next_);
   const storage::Log& log = replica_.log();
-  if (next_ >= log.last_segment().base_index) {
-    events_.roll();
-  } else if (!std::exchange(is_damage_logged_, true)) {
-    LogError(
-        "{}: cannot rebuild the producer state from a damaged log; producers and read_committed "
-        "consumers wait until this replica is rebuilt or the records below offset {} are deleted",
-        replica_.name(), log.SegmentEndOf(next_).value());
-  }
-  ReplayLater(kDamagedReplayDelay);
+  if (next_ < log.first_index()) return;
+  if (next_ >= log.last_segment().base_index) return events_.roll();
+  const Offset end = log.SegmentEndOf(next_);
+  if (end <= log.local_start_offset() || std::exchange(is_damage_logged_, true)) return;
+  LogError(
+      "{}: cannot rebuild the producer state from a damaged log; producers and read_committed "
+      "consumers wait until the records below offset {} are deleted",
+      replica_.name(), end.value());
 }
 
 void ProducerKeeper::KeepLogFrom(LogIndex index) {

@@ -183,7 +183,7 @@ class Log {
   // kNotFound if it is gone. Completes as Read does.
   void ReadSegment(LogIndex base, int64_t position, size_t bytes_max, BytesDone done);
   // Verifies the sealed segment that begins at `base` on the pool, and notifies the observer if it
-  // is damaged.
+  // is damaged. Does nothing while any footer waits to be written.
   void VerifySegment(LogIndex base);
   // Replaces the whole log by `install`, which must be complete. When `done` is called, ends, terms
   // and configurations are the new ones. Earlier writes that are not in it are forgotten, and the
@@ -261,7 +261,6 @@ class Log {
 
   // log_install.cc.
   LogIndex LastSealedIndex() const;
-  bool IsSealedAndDurable(const Segment& segment) const;
   static absl::StatusOr<Bytes> ReadPiece(SegmentFile& segment, int64_t position, size_t count);
   void TakeInstalled(RecoveredLog found);
 

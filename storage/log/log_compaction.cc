@@ -9,16 +9,13 @@
 
 namespace garam::storage {
 
-// Above the mark a restart reads every frame, and the mark itself stores positions in its segment.
-bool Log::IsSealedAndDurable(const Segment& segment) const {
-  return segment.sealed && mark_.point() && segment.end.index <= mark_.index() &&
-         segment.header.base_index < mark_.point()->segment_base;
-}
-
 std::vector<SealedSegment> Log::SealedSegments() const {
   std::vector<SealedSegment> sealed;
   for (const SegmentPtr& segment : segments_) {
-    if (!IsSealedAndDurable(*segment)) break;
+    // Above the mark a restart reads every frame, and where the mark is it has places by heart.
+    const bool below_mark = mark_.point() && segment->end.index <= mark_.index() &&
+                            segment->header.base_index < mark_.point()->segment_base;
+    if (!segment->sealed || !below_mark) break;
     sealed.push_back({segment->header, segment->end, segment->last_term, segment->size_bytes(),
                       segment->compacted, segment->file});
   }

@@ -66,8 +66,8 @@ void Log::ReadSegment(LogIndex base, int64_t position, size_t bytes_max, BytesDo
 
 void Log::VerifySegment(LogIndex base) {
   const Segment& segment = *segments_[SegmentOfIndex(base)];
-  // The footer of a sealed segment may still wait to be written.
-  if (segment.header.base_index != base || !IsSealedAndDurable(segment) || damage_told_) return;
+  if (segment.header.base_index != base || !segment.sealed) return;
+  if (damage_told_ || !pipeline_.HasWrittenAllFooters()) return;
   const ManifestSegment expected{segment.header, FooterOf(segment), segment.size_bytes()};
   pending_.SubmitBulk(
       [segment_file = segment.file, expected, terms = terms_]() -> absl::Status {

@@ -101,7 +101,7 @@ void WritePipeline::MaybeStartJob() {
 
 void WritePipeline::StartJob(bool writes, bool syncs) {
   const bool uses_journal = MayUseJournal();
-  running_ = RunningJob{ends_.target(), writes, syncs};
+  running_ = RunningJob{ends_.target(), writes, syncs, queue_.has_sealed_segments()};
   std::unique_ptr<WriteJob> job = queue_.TakeJob();
   job->identity = &context_.identity;
   job->sync = syncs && !uses_journal;

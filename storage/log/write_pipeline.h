@@ -47,6 +47,9 @@ class WritePipeline {
   bool failed() const { return !failure_.ok(); }
   bool paused() const { return paused_; }
   bool closing() const { return closing_; }
+  bool HasWrittenAllFooters() const {
+    return !failed() && !queue_.has_sealed_segments() && !(running_ && running_->seals);
+  }
 
   // Executes the operations of a LogWrite: inline if possible, or else as MaybeStartJob does.
   void Write();
@@ -79,6 +82,7 @@ class WritePipeline {
     LogEnds::Target target;
     bool writes = false;  // If false, the job only syncs.
     bool syncs = false;   // The job makes `target` durable, in the segments or in the journal.
+    bool seals = false;   // The job writes a footer.
   };
 
   bool AcknowledgesAfterSync() const { return context_.options.flush_messages <= 1; }

@@ -40,6 +40,7 @@ class WriteQueue {
 
   // Whether no operation is queued.
   bool empty() const { return ops_.empty(); }
+  bool has_sealed_segments() const { return !indexes_.empty(); }
   // The queued operation if there is exactly one and it is an append, or else null.
   const WriteOp* SoleAppend() const;
   // Removes that append, which the caller has written and not synced.

@@ -1,10 +1,12 @@
 """Brokers whose disks have rotted while they were down, or fail and stall under them."""
+import re
 import struct
 
 import pytest
 
 from support import syscalls
 from support.cluster import await_line, eventually
+from support.copies import delete_records
 from tools.cluster import wire
 
 TOPIC = "rotten"
@@ -159,6 +161,11 @@ def test_the_only_replica_reports_a_producer_state_that_it_cannot_rebuild_and_se
         for offset in 9, 11:
             first, *_ = wire.batches(connection.fetch(TOPIC, 0, offset).data)
             assert [record.value for record in wire.records(first)] == [value(0, offset)]
+
+    (end,) = re.findall(r"until the records below offset (\d+) are deleted", broker.log_text())
+    assert int(end) == int(segments(broker, 0)[1].stem)
+    delete_records(cluster, TOPIC, int(end))
+    await_line(broker, f"{TOPIC}-0: rebuilding the producer state again")
 
 
 def test_a_damaged_key_value_store_makes_another_node_of_it(three):

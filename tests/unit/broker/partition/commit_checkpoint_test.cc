@@ -67,7 +67,7 @@ class CommitCheckpointTest : public PartitionFixture {
   }
 
   CommitCheckpoint checkpoint_{context_};
-  ProducerKeeper producers_{shard_, context_.replica, {[] {}, [](LogIndex) {}}};
+  ProducerKeeper producers_{shard_, context_.replica, {[] {}, [](LogIndex) {}, [] {}}};
   PartitionWriter writer_{context_, leadership_, producers_};
 };
 

@@ -49,7 +49,7 @@ class PartitionWriterTest : public PartitionFixture {
     };
   }
 
-  ProducerKeeper producers_{shard_, context_.replica, {[] {}, [](LogIndex) {}}};
+  ProducerKeeper producers_{shard_, context_.replica, {[] {}, [](LogIndex) {}, [] {}}};
   PartitionWriter writer_{context_, leadership_, producers_};
   std::vector<int64_t> offsets_;
   std::vector<int64_t> starts_;

@@ -197,13 +197,17 @@ TEST_F(LogDamageTest, AnEntryWhoseKindHasChangedToAGapIsDamage) {
 TEST_F(LogDamageTest, ASegmentWhoseFooterIsNotWrittenYetIsNotDamaged) {
   Open();
   Append("a");
+  clock_.Advance(MarkWriter::kInterval);
   AppendRoll();
-  Settle();
   Write({Batch("b")});  // This write occupies the pool, so the footer waits in the queue.
   log_->OnCommitted(log_->last_index());
   log_->VerifySegment(log_->first_index());
   Settle();
   EXPECT_EQ(observer_.damages, 0);
+  Flip(SegmentPaths()[0], std::ssize(fs_.Content(SegmentPaths()[0])) - 1);
+  log_->VerifySegment(log_->first_index());
+  Settle();
+  EXPECT_EQ(observer_.damages, 1);
 }
 
 TEST_F(LogDamageTest, AFooterWhoseLargestTimestampIsOutsideItsSegmentIsDamage) {

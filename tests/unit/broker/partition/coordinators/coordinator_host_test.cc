@@ -59,7 +59,7 @@ class CoordinatorHostTest : public PartitionFixture {
     ASSERT_FALSE(leadership_.confirmed());
   }
 
-  ProducerKeeper producers_{shard_, context_.replica, {[] {}, [](LogIndex) {}}};
+  ProducerKeeper producers_{shard_, context_.replica, {[] {}, [](LogIndex) {}, [] {}}};
   PartitionWriter writer_{context_, leadership_, producers_};
   PartitionReader reader_{context_, leadership_, producers_};
   FakeCoordinator coordinator_;
