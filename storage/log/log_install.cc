@@ -75,6 +75,7 @@ void Log::VerifySegment(LogIndex base) {
         return CheckSegment(*file, expected, *terms);
       },
       [this, cuts = truncations_](absl::Status&& checked) {
+        // Only damage matters here. The copy itself fails with any other error.
         if (cuts == truncations_) ReadFailed(checked).IgnoreError();
       });
 }

@@ -34,17 +34,21 @@ class CopyClusterTest : public ::testing::Test {
       ++number;
     }
   }
-  // Only the copy reads the leader's segment that `damage` changes.
-  void ExpectCopyDespite(
-      absl::FunctionRef<void(storage::FakeFileSystem&, const std::string&)> damage) {
-    cluster_.adjust = [](BrokerConfig& config) { config.scrub_bytes_per_second = 0; };
+  NodeId LeaveAFollowerBehindTheLogStart() {
     cluster_.StartAll();
-    ASSERT_TRUE(cluster_.CreateTopic("t", {{"segment.bytes", "1048576"}}));
+    EXPECT_TRUE(cluster_.CreateTopic("t", {{"segment.bytes", "1048576"}}));
     Write(1);
     const NodeId away = NotLeading();
     cluster_.Kill(away);
     Write(7);
-    ASSERT_TRUE(cluster_.DeleteRecords("t", Offset(4)));
+    EXPECT_TRUE(cluster_.DeleteRecords("t", Offset(4)));
+    return away;
+  }
+  // Only the copy reads the leader's segment that `damage` changes.
+  void ExpectCopyDespite(
+      absl::FunctionRef<void(storage::FakeFileSystem&, const std::string&)> damage) {
+    cluster_.adjust = [](BrokerConfig& config) { config.scrub_bytes_per_second = 0; };
+    const NodeId away = LeaveAFollowerBehindTheLogStart();
     cluster_.RunUntil([] { return false; }, 1000);
     const NodeId damaged = cluster_.LeaderOf("t");
     damage(cluster_.files(damaged), cluster_.SegmentsOf(damaged, "t").at(1));
@@ -60,13 +64,7 @@ class CopyClusterTest : public ::testing::Test {
 };
 
 TEST_F(CopyClusterTest, AReplicaThatWasAwayWhileTheLogStartMovedCopiesSegmentsAndLeads) {
-  cluster_.StartAll();
-  ASSERT_TRUE(cluster_.CreateTopic("t", {{"segment.bytes", "1048576"}}));
-  Write(1);
-  const NodeId away = NotLeading();
-  cluster_.Kill(away);
-  Write(7);
-  ASSERT_TRUE(cluster_.DeleteRecords("t", Offset(4)));
+  const NodeId away = LeaveAFollowerBehindTheLogStart();
   cluster_.Start(away);
   ASSERT_TRUE(cluster_.RunUntil([&] { return cluster_.IsrOf("t").size() == 3; }));
   Write(1);
