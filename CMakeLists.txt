@@ -1,9 +1,10 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(garam VERSION 0.3.0 LANGUAGES C CXX)
 
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # Garam has no modules, and the scan would preprocess each source again.
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 
 option(GARAM_OPTIMIZE_COLD "Optimize the COLD sources too (docs/design/build.md)" ON)
@@ -14,6 +15,7 @@ option(GARAM_FUZZ "libFuzzer targets (clang only)" OFF)
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/cmake)
 include(GaramCompiler)
 include(GaramDependencies)
+include(GaramRuntime)
 include(GaramStatic)
 include(GaramTargets)
 include(GaramUnbuiltSources)

@@ -1,4 +1,5 @@
-# Everything comes from Debian packages; docs/dependencies.md says why each is here.
+# The libraries come from Debian packages; docs/dependencies.md says why each is here.
+find_package(Python3 3.15 REQUIRED COMPONENTS Interpreter)
 find_package(Threads REQUIRED)
 find_package(absl REQUIRED)
 find_package(Protobuf REQUIRED)

@@ -15,10 +15,13 @@ install(TARGETS garamd garam DESTINATION bin)
 # own copies. The tarball keeps further libraries in the same directory. Unlike RUNPATH, RPATH also
 # applies to the libraries that those need.
 install(IMPORTED_RUNTIME_ARTIFACTS fmt::fmt prometheus-cpp::core spdlog::spdlog LIBRARY DESTINATION lib/garam)
+install(DIRECTORY ${GARAM_RUNTIME_DIR} DESTINATION lib)
 # Without BUILD_WITH_INSTALL_RPATH, CMake reserves its space with empty entries, which name the working directory.
 set_target_properties(garamd garam PROPERTIES INSTALL_RPATH "$ORIGIN/../lib/garam" BUILD_WITH_INSTALL_RPATH ON
                                               INSTALL_RPATH_USE_LINK_PATH ON)
 set_property(TARGET garamd garam APPEND PROPERTY LINK_OPTIONS LINKER:--disable-new-dtags)
+# The same relative path must lead to the C++ runtime from broker/app in the build directory.
+file(CREATE_LINK ../lib ${CMAKE_BINARY_DIR}/broker/lib SYMBOLIC)
 install(DIRECTORY ${bin}/ DESTINATION bin FILES_MATCHING PATTERN "kafka-*")
 install(FILES deploy/debian/server.properties DESTINATION /etc/garam)
 install(FILES deploy/debian/garamd.service DESTINATION lib/systemd/system)
@@ -27,7 +30,8 @@ install(FILES LICENSE DESTINATION share/doc/garam RENAME copyright)
 # The licences of the linked libraries require their notices to be distributed.
 foreach(package libabsl-dev libbz2-dev libc-ares-dev libfmt-dev libgflags-dev libgrpc-dev liblz4-dev
                 libpcre2-dev libprotobuf-dev libre2-dev librocksdb-dev libsnappy-dev libspdlog-dev
-                libzstd-dev prometheus-cpp-dev zlib1g-dev libcjose-dev libjansson-dev libgoogle-perftools-dev)
+                libzstd-dev prometheus-cpp-dev zlib1g-dev libcjose-dev libjansson-dev libgoogle-perftools-dev
+                libstdc++6)
   install(FILES /usr/share/doc/${package}/copyright DESTINATION share/doc/garam/libraries/${package})
 endforeach()
 

@@ -8,7 +8,6 @@ if(NOT GARAM_STATIC)
 endif()
 
 # A broker keeps most of its program in memory, and these options make it 6% smaller. The last one needs glibc 2.36.
-include(CheckSourceCompiles)
 set(CMAKE_REQUIRED_LINK_OPTIONS -Wl,--gc-sections,--icf=safe,-z,pack-relative-relocs)
 check_source_compiles(CXX "#include <features.h>\nstatic_assert(__GLIBC_PREREQ(2, 36));\nint main() {}" GARAM_SHRINKS_PROGRAMS)
 if(GARAM_SHRINKS_PROGRAMS)

@@ -5,7 +5,6 @@ garam_library(garam_console_api
   DEPS garam_admin garam_browse garam_dead_letters garam_schemas)
 
 # The page's files, compressed. They are outside the unity build, so that a change compiles quickly.
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
 file(GLOB_RECURSE embedded CONFIGURE_DEPENDS web/* openapi/*.json)
 set(embedded_source ${GARAM_GENERATED_DIR}/console/embedded_files.cc)
 file(MAKE_DIRECTORY ${GARAM_GENERATED_DIR}/console)

@@ -16,7 +16,7 @@ ROOT = embed.HERE.parent
 DECLARATIONS = ROOT / "build/console/api.d.ts"
 SCALARS = {"string": "string", "integer": "number", "number": "number", "boolean": "boolean", "null": "null"}
 
-Schema = dict[str, Any]
+type Schema = dict[str, Any]
 
 
 def object_type(schema: Schema) -> str:

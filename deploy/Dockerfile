@@ -3,7 +3,14 @@
 # compiles the package in a container first. `./dev image` compiles it on this machine instead.
 ARG PACKAGE=compiled
 
+FROM mambaorg/micromamba:2 AS toolchain
+USER root
+COPY deploy/install_toolchain.sh /
+RUN /install_toolchain.sh /opt/toolchain
+
 FROM debian:bookworm-slim AS compiled
+COPY --from=toolchain /opt/toolchain /opt/toolchain
+ENV PATH=/opt/toolchain/bin:$PATH
 COPY . /garam
 RUN --mount=type=cache,target=/root/.cache/ccache /garam/dev package
 

@@ -22,6 +22,6 @@ add_subdirectory(unit EXCLUDE_FROM_ALL)
 add_subdirectory(golden EXCLUDE_FROM_ALL)
 
 # The checks of the tree itself; ./dev check runs them first, by hand.
-add_test(NAME layering COMMAND python3 ${CMAKE_SOURCE_DIR}/tools/checks/check_layering.py)
-add_test(NAME function_length COMMAND python3 ${CMAKE_SOURCE_DIR}/tools/checks/check_functions.py)
-add_test(NAME checks_selftest COMMAND python3 ${CMAKE_SOURCE_DIR}/tools/checks/selftest.py)
+add_test(NAME layering COMMAND ${Python3_EXECUTABLE} ${CMAKE_SOURCE_DIR}/tools/checks/check_layering.py)
+add_test(NAME function_length COMMAND ${Python3_EXECUTABLE} ${CMAKE_SOURCE_DIR}/tools/checks/check_functions.py)
+add_test(NAME checks_selftest COMMAND ${Python3_EXECUTABLE} ${CMAKE_SOURCE_DIR}/tools/checks/selftest.py)

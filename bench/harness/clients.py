@@ -16,7 +16,7 @@ from typing import Any
 from harness.driver import kafka, load, paths, procfs, tls
 from harness.driver.cluster import Cluster
 
-Result = dict[str, Any]
+type Result = dict[str, Any]
 STOCK_CLIENTS = ("librdkafka", "Java")
 RESPONSE_TIMEOUT_S = 180
 PERF_TEST_RECORD_BYTES = 1024
@@ -37,7 +37,7 @@ class Client:
         self.process = subprocess.Popen([str(word) for word in command], stdin=subprocess.PIPE,
                                         stdout=subprocess.PIPE, stderr=self.errors, bufsize=0)
 
-    def __enter__(self) -> "Client":
+    def __enter__(self) -> Client:
         return self
 
     def __exit__(self, *_: object) -> None:

@@ -4,14 +4,12 @@ import dataclasses
 import enum
 import functools
 from collections.abc import Callable, Mapping
-from typing import TypeVar
 
 from harness.scenarios import (connections, encrypted, failover, mixed, partitions, reading, recovery, round_trip,
                                throughput)
 from harness.trial import Trial
 
 SYSTEMS = ("kafka", "garam")
-T = TypeVar("T")
 
 
 class Needs(enum.Enum):
@@ -102,6 +100,6 @@ def steps_for(system: str, steps: list[Step], uses_tls: bool, is_last_round: boo
             if (system != "kafka" or on_kafka[step.on_kafka]) and (step.supports_tls or not uses_tls)]
 
 
-def in_order(turns: list[T], round_number: int) -> list[T]:
+def in_order[T](turns: list[T], round_number: int) -> list[T]:
     """A B, B A, A B and so on, so that a drift of the machine's speed affects both systems alike."""
     return turns[::-1] if round_number % 2 else turns

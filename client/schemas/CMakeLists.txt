@@ -1,5 +1,4 @@
 # The records of the internal topics as JSON.
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
 set(GARAM_INTERNAL_JSON ${GARAM_GENERATED_DIR}/client/schemas/internal_json.h)
 set(GARAM_RECORD_SCHEMAS
   group_records.txt share_group_records.txt share_state_records.txt streams_group_records.txt transaction_records.txt)

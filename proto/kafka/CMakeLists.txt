@@ -1,6 +1,5 @@
 # The Kafka codec: each schema becomes one header and one source in the build directory, included as
 # "proto/kafka/<schema>.h". To add an API, add its schema file.
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
 
 set(GARAM_GENERATED_DIR ${CMAKE_BINARY_DIR}/generated)
 set(GARAM_KAFKA_GENERATED_DIR ${GARAM_GENERATED_DIR}/proto/kafka)

@@ -37,7 +37,7 @@ class Engine:
         """Wraps a command so that it runs in the engine's network namespace."""
         return ["nsenter", f"--net=/run/netns/{self.namespace}", *map(str, words)]
 
-    def start(self) -> "Engine":
+    def start(self) -> Engine:
         shutil.rmtree(self.data, ignore_errors=True)
         self.data.mkdir(parents=True)
         subprocess.run(["ip", "netns", "add", self.namespace], check=True)

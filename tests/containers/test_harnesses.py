@@ -1,5 +1,4 @@
 """Scripts written for Kafka's images: Testcontainers' real modules, health checks and start scripts."""
-import os
 import pathlib
 import subprocess
 import sys
@@ -51,10 +50,6 @@ def test_testcontainers_for_java(engine: Engine, java_classes: str, mode: str) -
 
 @pytest.mark.long
 def test_testcontainers_for_go(engine: Engine) -> None:
-    version = subprocess.run(["go", "env", "GOVERSION"], capture_output=True, text=True, check=True,
-                             env={**os.environ, "GOTOOLCHAIN": "local"}).stdout
-    if int(version.split(".")[1]) < 25:
-        pytest.skip("Testcontainers needs Go 1.25")
     client_programs.run(["go", "build", "-o", str(WORK / "go-harness"), "."], HARNESSES / "go",
                         {"GOTOOLCHAIN": "local", "GOFLAGS": "-mod=readonly", "CGO_ENABLED": "0"})
     assert_serves(engine, WORK / "go-harness")

@@ -31,7 +31,7 @@ def survives_a_kill(garam: str, pid_of_first: str) -> str:
 def test_debian_13_installs_the_package_and_builds_a_clone(package: pathlib.Path, tmp_path: pathlib.Path) -> None:
     shutil.copy(package, tmp_path)
     cluster = "./dev cluster --detach --data /tmp/{0}" + survives_a_kill("{1}", "$(cat /tmp/{0}/broker-1.pid)")
-    commands = (f"apt-get install --yes --no-install-recommends iproute2 python3 /shared/{package.name}\n"
+    commands = (f"apt-get install --yes --no-install-recommends iproute2 /shared/{package.name}\n"
              + offline("GARAMD=/usr/bin/garamd " + cluster.format("installed", "garam"))
              + "apt-get purge --yes garam\n./dev package | tee /shared/build.log\n"
              + offline("GARAMD=$PWD/build/optimized/bin/garamd "

@@ -10,7 +10,7 @@ from callgrind import Counts
 from workloads import CREATION, ON_LEADER
 
 # The amount of one quantity, by function.
-Profile = dict[str, float]
+type Profile = dict[str, float]
 
 INSTRUCTIONS, SYSTEM_CALLS, WAITS = "instructions", "system calls", "waits"
 # The functions of glibc whose system calls block a thread or wake another. Abseil calls futex through `syscall`.

@@ -25,8 +25,8 @@ RECORD_COMMAND = "./dev costs --record"
 FUNCTIONS_SHOWN = 15
 
 # By workload, then by quantity.
-Profiles = dict[str, dict[str, Profile]]
-Totals = dict[str, dict[str, float]]
+type Profiles = dict[str, dict[str, Profile]]
+type Totals = dict[str, dict[str, float]]
 
 
 def this_platform() -> dict[str, str]:

@@ -1,6 +1,5 @@
 # Fuzz targets. With GARAM_FUZZ they are libFuzzer programs; otherwise a small main replays their
 # corpus, and ctest runs that.
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
 
 add_custom_target(fuzzers)
 

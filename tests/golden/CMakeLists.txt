@@ -1,5 +1,4 @@
 # Golden bytes, and the generated access to every message that they and the fuzzers need.
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
 
 set(ops_dir ${GARAM_GENERATED_DIR}/tests/golden)
 set(sources)

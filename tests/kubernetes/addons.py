@@ -11,7 +11,7 @@ import typing
 import urllib.parse
 
 POLL_SECONDS = 0.5
-Resource = dict[str, typing.Any]
+type Resource = dict[str, typing.Any]
 
 
 class Api:

@@ -19,7 +19,7 @@ NODE_ADDRESS = "192.168.77.1"
 OUTSIDE = ("ip", "netns", "exec", "outside")
 WAIT_SECONDS = 100
 SECONDS = int(WAIT_SECONDS * PATIENCE)
-Resource = dict[str, typing.Any]
+type Resource = dict[str, typing.Any]
 
 
 def node_directory() -> pathlib.Path:

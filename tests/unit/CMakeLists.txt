@@ -52,6 +52,7 @@ garam_test(topic_cost_test SOURCES broker/topic_cost_test.cc DEPS garam_test_clu
 
 garam_test(asio_test THREADS SOURCES broker/asio/ DEPS garam_asio)
 garam_test(http_test THREADS SOURCES broker/http/ DEPS garam_http garam_testing)
+target_compile_options(http_test PRIVATE -Wno-deprecated-declarations)  # As in broker/http.
 
 set(gateway_with_sockets broker/gateway/gateway_test.cc broker/gateway/login_test.cc)
 garam_test(gateway_test THREADS SOURCES ${gateway_with_sockets} broker/security/ DEPS garam_gateway garam_testing)
@@ -81,6 +82,6 @@ garam_test(bench_test TOOLS SOURCES bench/ DEPS garam_bench_lib)
 foreach(script bench/harness_test tools/cluster_test)
   string(REPLACE / _ name ${script})
   add_custom_target(${name})
-  add_test(NAME ${name} COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/${script}.py)
+  add_test(NAME ${name} COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/${script}.py)
   set_tests_properties(${name} PROPERTIES LABELS tools)
 endforeach()

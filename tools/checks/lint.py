@@ -68,9 +68,10 @@ def lint_scripts(root: pathlib.Path, names: list[str]) -> Iterator[str]:
 
 
 def flags_of(build: pathlib.Path) -> list[str]:
-    """The macro definitions and include directories of all targets."""
+    """The macro definitions, include directories and standard library of all targets."""
     entries = json.loads((build / "compile_commands.json").read_text())
-    found = {flag for entry in entries for flag in re.findall(r"-D\S+|-I\S+|-isystem \S+", entry["command"])}
+    pattern = r"-D\S+|-I\S+|-isystem \S+|--gcc-install-dir=\S+"
+    found = {flag for entry in entries for flag in re.findall(pattern, entry["command"])}
     return sorted(flag.replace("-isystem ", "-isystem").replace("\\", "") for flag in found - {"-DGARAM_MUTATIONS"})
 
 
@@ -89,7 +90,7 @@ def lint_sources(root: pathlib.Path, build: pathlib.Path, sources: list[str], ch
     batch_file = build / "lint" / f"{sources[0].replace('/', '__')}.cc"
     batch_file.write_text("".join(f'#include "{root / source}"\n' for source in sources))
     lines = json.dumps([{"name": name} for name in checked])
-    found = complaints(root, "clang-tidy-16", "--quiet", f"--line-filter={lines}", str(batch_file), "--", "-std=c++20",
+    found = complaints(root, "clang-tidy-22", "--quiet", f"--line-filter={lines}", str(batch_file), "--", "-std=c++23",
                        *flags_of(build))
     if "clang-diagnostic-error" not in found or len(sources) == 1:
         return found
@@ -99,7 +100,7 @@ def lint_sources(root: pathlib.Path, build: pathlib.Path, sources: list[str], ch
 
 
 def open_cache(root: pathlib.Path, build: pathlib.Path) -> lint_cache.LintCache:
-    version = subprocess.run(["clang-tidy-16", "--version"], capture_output=True, text=True, check=True).stdout
+    version = subprocess.run(["clang-tidy-22", "--version"], capture_output=True, text=True, check=True).stdout
     files = (root / ".clang-tidy", SETTINGS / "released_files.txt", pathlib.Path(__file__))
     flags = [flag.replace(str(root), "") for flag in flags_of(build)]
     settings = "\n".join([version, *flags, *(file.read_text() for file in files)])

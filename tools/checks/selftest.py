@@ -244,7 +244,7 @@ class Headers(Tree):
         entries = [{
             "directory": str(self.root / "build"),
             "file": str(source),
-            "command": f"clang++-19 -std=c++20 -I{self.root} {self.flags} -o a.o -c {source}",
+            "command": f"clang++-22 -std=c++23 -I{self.root} {self.flags} -o a.o -c {source}",
         }]
         self.write("build/compile_commands.json", json.dumps(entries))
         for name, text in headers.items():

@@ -21,16 +21,16 @@ EXTENDED_TOOLS=(chromium fish go java javac jq keytool mvn node npm prometheus p
 
 static_checks() {
   cmd_format --check
-  python tools/checks/selftest.py
-  python tools/checks/check_layering.py
-  python tools/checks/check_functions.py
-  python tools/checks/check_pages.py
-  python tools/checks/check_test_imports.py
+  python3 tools/checks/selftest.py
+  python3 tools/checks/check_layering.py
+  python3 tools/checks/check_functions.py
+  python3 tools/checks/check_pages.py
+  python3 tools/checks/check_test_imports.py
 }
 
 lint() { "$VENV/bin/python" tools/checks/lint.py build/release "$@"; }
-check_headers() { python tools/checks/check_headers.py "$@"; }
-select_tests() { python tools/checks/select_tests.py "$@"; }
+check_headers() { python3 tools/checks/check_headers.py "$@"; }
+select_tests() { python3 tools/checks/select_tests.py "$@"; }
 
 # Each commit explores other seeds. The seed depends on the contents only, so a rebase or a new
 # commit message does not change it. GARAM_SEED repeats an earlier run.
@@ -85,7 +85,7 @@ nemesis_run() {
     "$VENV/bin/python" tests/nemesis/main.py "$@"
 }
 
-count_costs() { GARAMD="$(tested_broker)" python tests/costs/main.py "$@"; }
+count_costs() { GARAMD="$(tested_broker)" python3 tests/costs/main.py "$@"; }
 
 cost_tests() {
   "$VENV/bin/python" -m pytest tests/costs -q
@@ -116,8 +116,8 @@ container_tests() {
 }
 
 need_extended_packages() {
-  need_packages "${BUILD_PACKAGES[@]}" "${TEST_PACKAGES[@]}" "${EXTENDED_PACKAGES[@]}" "${BROWSER_PACKAGES[@]}" "$@"
-  need_commands "${EXTENDED_COMMANDS[@]}"
+  need_tools "${CLIENT_TOOLS[@]}"
+  need_build_packages "${TEST_PACKAGES[@]}" "${EXTENDED_PACKAGES[@]}" "${BROWSER_PACKAGES[@]}" "$@"
   need_venv
 }
 
@@ -162,7 +162,7 @@ selected_unit_tests() {
 # named_tests NAME…: the tests with one of the NAMEs in the name of their program, file or function.
 named_tests() {
   local listed units tests
-  need_packages "${BUILD_PACKAGES[@]}"
+  need_build_packages
   compile release build.ninja >/dev/null
   listed="$(select_tests unit "$@")"
   mapfile -t units < <(printf %s "$listed")
@@ -198,7 +198,7 @@ cmd_test() {
     named_tests "$@"
     return
   fi
-  need_packages "${BUILD_PACKAGES[@]}" "${TEST_PACKAGES[@]}"
+  need_build_packages "${TEST_PACKAGES[@]}"
   need_venv
   required_stage "build of the broker and the commands" compile release packaged
   # The end-to-end tests leave the cores idle for much of their time.
@@ -305,7 +305,7 @@ kubernetes_stage() {
 # Sanitized brokers need more CPU, so fewer files run at once.
 SANITIZED_END_TO_END=(tests/e2e -q -m "not long" --numprocesses 2 --dist loadfile)
 
-# Without address randomisation: GCC 12's TSan cannot place its shadow under some kernels' default.
+# Without address randomisation: TSan cannot place its shadow under some kernels' default.
 without_aslr() {
   if setarch -R true 2>/dev/null; then setarch -R "$@"; else "$@"; fi
 }
@@ -353,7 +353,8 @@ build_released() {
   rm -rf "$tree"
   mkdir -p "$tree"
   git archive "$1" | tar -x -C "$tree"
-  (cd "$tree" && cmake --preset release >/dev/null && ninja -C build/release -j "$(jobs)" garamd)
+  # A release is built with the compiler of its time: Debian's GCC, unless its preset names Clang.
+  (cd "$tree" && CC=/usr/bin/gcc CXX=/usr/bin/g++ cmake --preset release >/dev/null && ninja -C build/release -j "$(jobs)" garamd)
 }
 
 # package_released COMMIT: builds the Debian package of that release, once, in its build/package.
@@ -434,7 +435,7 @@ fuzzers() {
 cmd_soak() {
   WANTED=("$@")
   REPEAT="GARAM_SEED=$SEED ./dev soak"
-  need_extended_packages "${SANITIZER_PACKAGES[@]}" g++
+  need_extended_packages "${SANITIZER_PACKAGES[@]}"
   required_stage "release build" compile release
   stage "all headers compile alone" check_headers build/release
   stage "unit tests under TSan" thread_unit_tests

@@ -17,7 +17,7 @@ HEADERS = {"Content-Type": "application/json"}
 TIMEOUT_S = 60
 
 #: Runs until the event is set.
-Client = Callable[[threading.Event], None]
+type Client = Callable[[threading.Event], None]
 
 
 def connect(port: int) -> contextlib.closing[http.client.HTTPConnection]:

@@ -118,7 +118,7 @@ def missing_tool():
 def fetch_jars(name=f"Kafka {paths.KAFKA_VERSION}", pom=paths.KAFKA_POM, directory=paths.KAFKA_JARS):
     """Fetches the jars unless they were fetched completely with the present pom.xml."""
     if tool := missing_tool():
-        raise StartError(f"{tool} is missing: apt-get install default-jdk-headless maven")
+        raise StartError(f"{tool} is missing: install Java 25 and Maven 3.10")
     directory.parent.mkdir(parents=True, exist_ok=True)
     marker = directory / "complete"
     with open(directory.parent / "lock", "w") as lock:
@@ -129,7 +129,7 @@ def fetch_jars(name=f"Kafka {paths.KAFKA_VERSION}", pom=paths.KAFKA_POM, directo
         shutil.rmtree(directory, ignore_errors=True)
         done = subprocess.run(
             ["mvn", "-q", "-B", "-f", str(pom),
-             "org.apache.maven.plugins:maven-dependency-plugin:3.6.0:copy-dependencies",
+             "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies",
              "-DincludeScope=runtime", f"-DoutputDirectory={directory}"], capture_output=True, text=True)
         if done.returncode != 0:
             raise StartError(f"the jars of {name} could not be fetched:\n{done.stdout}{done.stderr}")

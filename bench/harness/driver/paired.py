@@ -16,7 +16,7 @@ RTT_WINDOW = scenarios.Window(settle_s=0.05, seconds=0.25)
 PRODUCE_WINDOW = scenarios.Window(settle_s=0.05, seconds=0.4)
 RUNS = 6  # Per cluster and round, after one warm-up run.
 RECORD_BYTES = 100
-Results = dict[str, float]
+type Results = dict[str, float]
 
 
 class Other(Garam):

@@ -15,7 +15,7 @@ COMPILER_SHARE_NOTED = 0.10
 DISK_SHARE_NOTED = 0.05
 #: A row is marked if the baseline is better by more than this share.
 WORSE_SHARE = 0.05
-Samples = dict[int, list[float]]  # By round.
+type Samples = dict[int, list[float]]  # By round.
 
 
 @dataclasses.dataclass(frozen=True)

@@ -11,7 +11,7 @@ from harness.report.targets import Basis
 
 HEADINGS = ("scenario", "what", "unit", "Kafka", "Garam", "times better", "floor", "target", "met")
 BASELINE_HEADINGS = ("baseline", "times better than it")
-Table = list[list[str]]  # The first row has the headings.
+type Table = list[list[str]]  # The first row has the headings.
 LEGEND = ("A value is a median with [lowest..highest]. P acknowledges before fsync, and F after fsync. "
           "The client is garam-bench, unless a row names another.")
 

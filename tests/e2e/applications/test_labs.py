@@ -17,6 +17,8 @@ def kafka_python(request, monkeypatch):
     """The release that the programs of clients/labs/ import; without one the newest, of requirements.txt."""
     if request.param:
         monkeypatch.setenv("PYTHONPATH", str(client_programs.kafka_python(request.param)))
+    if request.param in ("2.0.2", "1.4.7"):  # Python 3.12 and later cannot import these.
+        monkeypatch.setattr("support.labs.PYTHON", "/usr/bin/python3")
     return request.param
 
 

@@ -1,6 +1,4 @@
 """Streams groups (KIP-1071): the responses that members get, and the output of the commands."""
-from __future__ import annotations
-
 import itertools
 import json
 import typing

@@ -1,6 +1,4 @@
 """Dead letters of share groups (KIP-1191). The tests without `garam_only` also pass with GARAMD=kafka."""
-from __future__ import annotations
-
 import contextlib
 import re
 import time

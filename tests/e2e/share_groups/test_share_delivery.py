@@ -1,6 +1,4 @@
 """The delivery of records to share groups, with raw requests. Unmarked tests also pass with GARAMD=kafka."""
-from __future__ import annotations
-
 import contextlib
 import itertools
 import time

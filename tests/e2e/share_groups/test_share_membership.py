@@ -1,8 +1,6 @@
 """The coordinator of share groups: members, offsets, the APIs of other group types, and failover.
 
 The tests that use one broker also pass with GARAMD=kafka."""
-from __future__ import annotations
-
 import collections
 import contextlib
 import itertools

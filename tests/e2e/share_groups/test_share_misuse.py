@@ -1,6 +1,4 @@
 """Misuses of the seven APIs of share groups, and their error codes. The file also passes with GARAMD=kafka."""
-from __future__ import annotations
-
 import contextlib
 import itertools
 import typing
@@ -123,7 +121,7 @@ class Member(share.ShareConsumer):
         return dict(eventually(committed, WAIT))
 
 
-Error = tuple[str, int]
+type Error = tuple[str, int]
 
 
 def errors_in(message: Message, place: str = "request") -> list[Error]:
@@ -151,7 +149,7 @@ def acknowledgement(code: int) -> list[Error]:
     return [("acknowledgement", code)]
 
 
-Table = dict[str, tuple[Callable[[Member], Message], list[Error]]]
+type Table = dict[str, tuple[Callable[[Member], Message], list[Error]]]
 ALL = (0, 9, ACCEPT)
 
 HEARTBEAT: Table = {

@@ -19,11 +19,11 @@ LIBRARIES = ("jackson-annotations", "jackson-core", "jackson-databind", "log4j-a
 OF_UI = {"kafbat": "3.9.1", "akhq": "3.6.2"}
 # Older releases of kafka-python that courses, requirements files and images still install.
 OLDER_KAFKA_PYTHON = ("3.0.11", "2.3.3", "2.0.2", "1.4.7")
-COPY = "org.apache.maven.plugins:maven-dependency-plugin:3.6.0:copy"
+COPY = "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy"
 
 
 def run(command, folder, settings=None):
-    assert shutil.which(command[0]), f"{command[0]} is missing: ./dev extended installs it"
+    assert shutil.which(command[0]), f"{command[0]} is missing: see docs/dependencies.md#tools"
     ended = subprocess.run(command, cwd=folder, capture_output=True, text=True,
                            env={**os.environ, **(settings or {})})
     assert ended.returncode == 0, f"{' '.join(command)}:\n{ended.stdout}{ended.stderr}"

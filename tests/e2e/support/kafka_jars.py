@@ -8,7 +8,7 @@ from support.paths import CLIENTS
 
 POM = CLIENTS / "kafka_tools" / "pom.xml"
 JARS = cache.entry("kafka-tools", POM)
-FETCH = "org.apache.maven.plugins:maven-dependency-plugin:3.6.0:copy-dependencies"
+FETCH = "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies"
 
 
 def fetch():
@@ -16,7 +16,7 @@ def fetch():
 
 
 def download(directory: pathlib.Path) -> None:
-    assert shutil.which("mvn"), "mvn is missing: apt-get install maven"
+    assert shutil.which("mvn"), "mvn is missing: see docs/dependencies.md#tools"
     fetched = subprocess.run(
         ["mvn", "-q", "-B", "-f", str(POM), FETCH, "-DincludeScope=runtime",
          f"-DoutputDirectory={directory}"], capture_output=True, text=True)

@@ -8,6 +8,7 @@ import threading
 from support.paths import CLIENTS
 
 LABS = CLIENTS / "labs"
+PYTHON = sys.executable  # A test can replace it.
 WAIT = 90
 EVENT = r"read partition=(\d+) offset=(\d+) event=(\d+)"
 DEAD = r"dlq partition=(\d+) offset=(\d+)"
@@ -19,7 +20,7 @@ class Terminal:
     def __init__(self, cluster, program, *options):
         self.lines = []
         self.process = subprocess.Popen(
-            [sys.executable, "-u", str(LABS / program), "--bootstrap",
+            [PYTHON, "-u", str(LABS / program), "--bootstrap",
              cluster.bootstrap().split(",")[0], *map(str, options)],
             stdout=subprocess.PIPE, text=True)
         self._reader = threading.Thread(target=self._take, daemon=True)

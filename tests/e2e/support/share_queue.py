@@ -1,6 +1,4 @@
 """A share group with a dead-letter topic."""
-from __future__ import annotations
-
 import itertools
 import typing
 from collections.abc import Sequence
@@ -15,7 +13,7 @@ from tools.cluster import wire
 
 ACCEPTS_LETTERS = {"errors.deadletterqueue.group.enable": "true"}
 NUMBERS = itertools.count()
-KeyAndValue = tuple[bytes | None, bytes | None]
+type KeyAndValue = tuple[bytes | None, bytes | None]
 
 
 class Queue:

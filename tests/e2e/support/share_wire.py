@@ -5,8 +5,6 @@
         fetched = consumer.receive("jobs")       # .ranges == [(first, last, delivery count), ...]
         assert consumer.acknowledge("jobs", [(0, 4, ACCEPT), (5, 5, REJECT)]) == NONE
 """
-from __future__ import annotations
-
 import base64
 import dataclasses
 import typing
@@ -42,9 +40,9 @@ FAST_SETTINGS = {
 }
 
 # The first offset, the last offset, and one type for all of them or a list of types.
-Acknowledgement = tuple[int, int, int | list[int]]
+type Acknowledgement = tuple[int, int, int | list[int]]
 # By topic ID and partition. A partition without acknowledgements has an empty list.
-Acknowledgements = dict[tuple[bytes, int], Sequence[Acknowledgement]]
+type Acknowledgements = dict[tuple[bytes, int], Sequence[Acknowledgement]]
 
 
 def new_member_id() -> str:

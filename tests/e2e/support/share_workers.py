@@ -18,7 +18,7 @@ SETTINGS = {**share_wire.FAST_SETTINGS, "group.share.min.session.timeout.ms": 20
             "group.share.session.timeout.ms": 2000}
 FROM_EARLIEST = {"share.auto.offset.reset": "earliest"}
 
-Position = tuple[int, int]  # A partition and an offset.
+type Position = tuple[int, int]  # A partition and an offset.
 
 
 class Delivery(typing.NamedTuple):

@@ -1,6 +1,4 @@
 """A minimal member of a streams group (KIP-1071). It sends StreamsGroupHeartbeat v1 as Kafka Streams does."""
-from __future__ import annotations
-
 import dataclasses
 import typing
 
@@ -10,7 +8,7 @@ from tools.cluster.wire import GROUP, Message
 # Retriable errors: the coordinator's topic is being created, or its leader is new.
 RETRIABLE = {14, 15, 16}
 WAIT = 30
-Tasks = dict[str, list[int]]
+type Tasks = dict[str, list[int]]
 
 
 def task_rows(tasks: Tasks | None) -> list[Message] | None:

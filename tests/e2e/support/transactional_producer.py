@@ -1,6 +1,4 @@
 """A minimal transactional producer that speaks each generation of the protocol."""
-from __future__ import annotations
-
 import itertools
 import typing
 from collections.abc import Callable

@@ -1,6 +1,4 @@
 """Money transfers while brokers and workers are killed: no transfer is lost, duplicated or partly visible."""
-from __future__ import annotations
-
 import collections
 import random
 import subprocess

@@ -2,8 +2,6 @@
 
 `pytest -s` prints the delay. With GARAMD=kafka it prints Kafka's.
 """
-from __future__ import annotations
-
 import itertools
 import signal
 import time

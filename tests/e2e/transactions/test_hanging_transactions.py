@@ -1,6 +1,4 @@
 """A transaction that no coordinator knows blocks consumers until an operator finds and aborts it."""
-from __future__ import annotations
-
 import types
 
 import pytest

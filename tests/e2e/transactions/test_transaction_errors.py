@@ -1,6 +1,4 @@
 """The errors that clients get for misusing transactions. GARAMD=kafka checks the tables against Kafka."""
-from __future__ import annotations
-
 import itertools
 from collections.abc import Callable
 

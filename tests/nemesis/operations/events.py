@@ -13,7 +13,7 @@ READERS, JOB, WORKERS = "readers", "job", "workers"  # The consumer group, the e
 INPUTS = {READERS: PLAIN, JOB: PLAIN, WORKERS: QUEUE}
 NO_OFFSET = -1
 
-Log = list[tuple[int, str]]  # The offsets and values that a read_committed consumer gets.
+type Log = list[tuple[int, str]]  # The offsets and values that a read_committed consumer gets.
 
 
 class Event:

@@ -3,7 +3,6 @@ import pathlib
 import random
 import signal
 import subprocess
-import typing
 from collections.abc import Callable, Iterable
 
 from operations import events
@@ -14,10 +13,8 @@ from operations.sequence import Layout
 from operations.workloads import Workloads
 from support.cluster import PATIENCE, looks
 
-Result = typing.TypeVar("Result")
 
-
-def retried(client: Client, what: str, attempt: Callable[[], Result]) -> Result:
+def retried[Result](client: Client, what: str, attempt: Callable[[], Result]) -> Result:
     for _ in looks(20, 0.1):
         client.refresh()
         try:

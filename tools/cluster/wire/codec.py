@@ -10,7 +10,7 @@ import re
 import struct
 import sys
 import types
-from typing import Any, TypeAlias
+from typing import Any
 
 from tools.cluster.wire.encoding import MalformedResponse, Reader, unsigned_varint
 
@@ -20,11 +20,11 @@ FORMS = {name: struct.Struct(f">{form}") for name, form in {
     "error_code": "h", "uuid": "16s"}.items()}
 NO_TAGS = b"\0"
 
-Message = dict[str, Any]
+type Message = dict[str, Any]
 # The classes of proto/kafka/schema.py, which is loaded by its path.
-Schema: TypeAlias = Any
-Layout: TypeAlias = Any
-Field: TypeAlias = Any
+type Schema = Any
+type Layout = Any
+type Field = Any
 
 
 @functools.cache

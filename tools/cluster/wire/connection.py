@@ -3,8 +3,6 @@
 A call raises ConnectionLost if the broker closes the connection, and TimeoutError if it does not respond. Kafka's error
 codes are returned. Times are in seconds.
 """
-from __future__ import annotations
-
 import socket
 import struct
 from collections.abc import Iterable, Mapping

@@ -191,7 +191,7 @@ func (c *console) actions() {
 	})
 	call("alter config", func(ctx context.Context) error {
 		got, err := c.admin.AlterTopicConfigs(ctx,
-			[]kadm.AlterConfig{{Op: kadm.SetConfig, Name: "retention.ms", Value: kadm.StringPtr("60000")}}, made)
+			[]kadm.AlterConfig{{Op: kadm.SetConfig, Name: "retention.ms", Value: new("60000")}}, made)
 		for _, each := range got {
 			err = first(err, each.Err)
 		}

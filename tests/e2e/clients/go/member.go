@@ -23,7 +23,7 @@ type member struct {
 	partitions map[int32]bool
 }
 
-func say(what ...interface{}) {
+func say(what ...any) {
 	line, err := json.Marshal(what)
 	must(err)
 	fmt.Println(string(line))
@@ -81,7 +81,7 @@ func (m *member) changed(has bool) func(context.Context, *kgo.Client, map[string
 			owned = append(owned, int(partition))
 		}
 		sort.Ints(owned)
-		line := []interface{}{"assigned"}
+		line := []any{"assigned"}
 		for _, partition := range owned {
 			line = append(line, partition)
 		}

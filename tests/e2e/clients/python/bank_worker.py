@@ -4,8 +4,6 @@
 
 Workers share the orders as one group; NAME is the worker's transactional id.
 """
-from __future__ import annotations
-
 import sys
 
 import confluent_kafka
