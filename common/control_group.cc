@@ -59,7 +59,7 @@ ControlGroupLimits ReadControlGroupLimits(FileReader read) {
     if (fields.size() != 3 || !fields[2].starts_with('/')) continue;
     const std::vector<std::string> controllers = absl::StrSplit(fields[1], ',');
     const auto has = [&](std::string_view name) {
-      return std::find(controllers.begin(), controllers.end(), name) != controllers.end();
+      return std::ranges::contains(controllers, name);
     };
     for (const std::string& group : GroupAndAncestors(fields[2])) {
       if (has("")) ReadVersion2(group, read, limits);

@@ -10,13 +10,7 @@ namespace garam {
 
 template <std::integral T>
 constexpr T SwapBigEndian(T value) {
-  if constexpr (sizeof(T) == 1 || std::endian::native == std::endian::big) return value;
-  if constexpr (sizeof(T) == 2)
-    return static_cast<T>(__builtin_bswap16(static_cast<uint16_t>(value)));
-  if constexpr (sizeof(T) == 4)
-    return static_cast<T>(__builtin_bswap32(static_cast<uint32_t>(value)));
-  if constexpr (sizeof(T) == 8)
-    return static_cast<T>(__builtin_bswap64(static_cast<uint64_t>(value)));
+  return std::endian::native == std::endian::big ? value : std::byteswap(value);
 }
 
 template <std::integral T>

@@ -67,7 +67,7 @@ std::string EscapeInvalidUtf8(std::string_view text) {
 
 std::string EscapeControls(std::string_view text, std::string_view kept) {
   return Escaped(text, [kept](const Character& character) {
-    const bool is_kept = kept.find(character.bytes) != std::string_view::npos;
+    const bool is_kept = kept.contains(character.bytes);
     return is_kept ? std::string(character.bytes) : EscapesOf(character.bytes);
   });
 }
@@ -82,7 +82,7 @@ std::string EscapeSerializedJson(std::string_view json) {
 std::string ShellWord(std::string_view text) {
   const auto is_plain = [](char c) {
     return absl::ascii_isalnum(static_cast<unsigned char>(c)) ||
-           std::string_view("_-.,:/@+=").find(c) != std::string_view::npos;
+           std::string_view("_-.,:/@+=").contains(c);
   };
   const std::string word(text);
   if (!text.empty() && std::ranges::all_of(text, is_plain)) return word;

@@ -153,7 +153,7 @@ void Core::CheckExclusion(const std::vector<Member>& voters, NodeId before, Node
   GARAM_CHECK(after == kNoNode || std::ranges::any_of(voters, is_excluded), "node {}",
               after.value());
   // A voter that rejoins can be elected, so it has all committed entries.
-  const bool rejoins = before != self() && std::ranges::count(voters, before, &Member::node) > 0;
+  const bool rejoins = before != self() && std::ranges::contains(voters, before, &Member::node);
   GARAM_CHECK(!rejoins || MatchOf(before) >= commit_ || Mutated(Mutation::kSetGrowsEarly),
               "node {} has {}, commit index {}", before.value(), MatchOf(before).value(),
               commit_.value());

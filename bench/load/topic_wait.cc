@@ -46,7 +46,7 @@ std::optional<TopicGoal> TopicGoalOf(std::string_view name) {
 bool ShowsGoal(const async::TopicState& topic, TopicGoal goal, int32_t absent) {
   const auto shows = [&](const async::PartitionState& partition) {
     if (partition.leader < 0 || partition.leader == absent) return false;
-    if (goal == TopicGoal::kShrunk) return std::ranges::count(partition.isr, absent) == 0;
+    if (goal == TopicGoal::kShrunk) return !std::ranges::contains(partition.isr, absent);
     return goal != TopicGoal::kInSync || partition.isr.size() == partition.replicas.size();
   };
   return !topic.partitions.empty() && std::ranges::all_of(topic.partitions, shows);

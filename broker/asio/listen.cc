@@ -67,7 +67,7 @@ std::vector<boost::asio::ip::address> ResolveHost(boost::asio::io_context& conte
   std::vector<boost::asio::ip::address> addresses;
   for (const auto& entry : resolver.resolve(host, "", tcp::resolver::passive, error)) {
     const boost::asio::ip::address address = entry.endpoint().address();
-    if (std::find(addresses.begin(), addresses.end(), address) == addresses.end()) {
+    if (!std::ranges::contains(addresses, address)) {
       addresses.push_back(address);
     }
   }

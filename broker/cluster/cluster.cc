@@ -155,10 +155,8 @@ MetadataHost::Options Cluster::MetadataOptions() {
           .on_opened = env_.on_opened,
           .on_joined = [this] { registration_.Register(); },
           .on_applied = std::bind_front(&Cluster::OnApplied, this),
-          .on_leader =
-              [this](Term term, NodeId leader) {
-                Announce({kMetadataGroup, term, leader, 0, {}});
-              },
+          .on_leader = [this](Term term,
+                              NodeId leader) { Announce({kMetadataGroup, term, leader, 0, {}}); },
           .on_fatal = env_.on_fatal,
           .replicas = [this] { return replica_view(); },
           .disk_hangs = [this] { return degradation_.DiskHangs(); },

@@ -51,7 +51,7 @@ const MetricFamily kIsrExpands{
 constexpr Duration kLongOutage = std::chrono::seconds(1);
 
 std::vector<NodeId> NodesMissingIn(const std::vector<NodeId>& nodes, std::vector<NodeId> wanted) {
-  std::erase_if(wanted, [&](NodeId node) { return std::ranges::count(nodes, node) > 0; });
+  std::erase_if(wanted, [&](NodeId node) { return std::ranges::contains(nodes, node); });
   return wanted;
 }
 

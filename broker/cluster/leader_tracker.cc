@@ -42,7 +42,7 @@ struct IsrDeparture {
 };
 
 IsrDeparture WhyLeftIsr(const GroupPlace& place, NodeId node, const NodeManager& nodes) {
-  if (std::ranges::count(place.image().destination(), node, &ReplicaImage::node) == 0) {
+  if (!std::ranges::contains(place.image().destination(), node, &ReplicaImage::node)) {
     return {"reassigned", "the partition was reassigned"};
   }
   if (!nodes.IsThere(node)) return {"unreachable", "it is unreachable"};

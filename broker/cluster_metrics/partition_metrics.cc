@@ -95,7 +95,7 @@ void WritePartition(const TopicImage& topic, int32_t partition, const PartitionS
   gauge(kLogEnd, log->log_end.value());
   gauge(kSegments, log->segments);
   for (const auto& [node, entries] : log->behind) {
-    if (std::ranges::count(state.isr, node) > 0) continue;
+    if (std::ranges::contains(state.isr, node)) continue;
     sink.Add(
         kFollowerLag,
         {{"topic", topic.name}, {"partition", index}, {"follower", absl::StrCat(node.value())}},

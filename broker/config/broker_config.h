@@ -178,7 +178,7 @@ struct ConfigSources {
 
 struct LoadedConfig {
   BrokerConfig config{};
-  std::vector<std::string> notes{};  // One line each for the log: keys that mean nothing here, …
+  std::vector<std::string> notes{};     // One line each for the log: keys that mean nothing here, …
   std::vector<std::string> warnings{};  // The same for guards and values that are not in force.
 };
 

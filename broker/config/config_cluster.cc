@@ -59,7 +59,7 @@ absl::StatusOr<ZooKeeperSettings> ParseZooKeeper(const std::string& text) {
     absl::StrAppend(&zookeeper.chroot, "/", name);
   }
   for (const std::string& item : ConfigList(text.substr(0, slash))) {
-    const bool has_port = item.find(':') != std::string::npos && !item.ends_with(']');
+    const bool has_port = item.contains(':') && !item.ends_with(']');
     ASSIGN_OR_RETURN(zookeeper.servers.emplace_back(),
                      ParseHostPort(has_port ? item : absl::StrCat(item, ":", kZooKeeperPort)));
   }
@@ -119,7 +119,7 @@ class ClusterLoader {
   // bind. A name may resolve differently on other nodes, and another address may be a router's.
   bool IsLocalAddress(const std::string& host) const {
     return IsLoopbackHost(host) ||
-           std::ranges::count(machine_.addresses, CanonicalAddress(host)) > 0;
+           std::ranges::contains(machine_.addresses, CanonicalAddress(host));
   }
   // Prefixes the message of `status` with the key and the place where it was set.
   absl::Status ErrorForKey(const char* key, const absl::Status& status) const {

@@ -330,7 +330,7 @@ std::string ImageTranslator::InterBrokerListenerName() const {
 
 bool ImageTranslator::IsController(const std::string& listener) const {
   const std::string names = absl::AsciiStrToUpper(settings_.Text("controller.listener.names"));
-  return std::ranges::count(ConfigList(names), listener) > 0;
+  return std::ranges::contains(ConfigList(names), listener);
 }
 
 std::string ImageTranslator::Variable(const std::string& name) const {

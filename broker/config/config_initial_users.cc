@@ -45,8 +45,7 @@ absl::Status LoadInitialUsersKey(const ConfigSettings& settings, BrokerConfig& c
           kInitialUsersKey,
           absl::StrCat("write each user as for kafka-storage format: ", user.status().message()));
     }
-    if (std::ranges::count(users, identity(*user), identity) == 0)
-      users.push_back(*std::move(user));
+    if (!std::ranges::contains(users, identity(*user), identity)) users.push_back(*std::move(user));
   }
   if (users.empty() && config.zookeeper && AdmitsOnlyScramUsers(config)) {
     warnings.emplace_back(

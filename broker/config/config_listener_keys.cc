@@ -14,8 +14,7 @@ constexpr std::string_view kMechanismPrefixes[] = {"plain.", "scram-sha-256.", "
 
 std::string WithDots(std::string_view name) {
   std::string folded = absl::AsciiStrToLower(std::string(name));
-  std::ranges::replace_if(
-      folded, [](char c) { return c == '_' || c == '-'; }, '.');
+  std::ranges::replace_if(folded, [](char c) { return c == '_' || c == '-'; }, '.');
   return folded;
 }
 

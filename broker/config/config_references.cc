@@ -15,9 +15,7 @@ constexpr std::string_view kUsualProviderNames[] = {"dir", "directory", "env", "
 bool IsWholePassword(const ConfigReference& reference, std::string_view value) {
   constexpr std::string_view kDelimiters = "\"'=,;] \t\n";
   const size_t end = reference.offset + reference.text.size();
-  const auto is_delimiter = [&](size_t at) {
-    return kDelimiters.find(value[at]) != std::string_view::npos;
-  };
+  const auto is_delimiter = [&](size_t at) { return kDelimiters.contains(value[at]); };
   return (reference.offset == 0 || is_delimiter(reference.offset - 1)) &&
          (end == value.size() || is_delimiter(end));
 }
@@ -36,8 +34,7 @@ absl::Status CheckProvidersAreDeclared(std::string_view value, const ConfigProvi
   };
   const auto is_used_undeclared = [&](std::string_view name) {
     const std::string provider(name);
-    return !providers.IsDeclared(provider) &&
-           value.find("${" + provider + ":") != std::string_view::npos;
+    return !providers.IsDeclared(provider) && value.contains("${" + provider + ":");
   };
   if (std::ranges::none_of(ConfigReferencesIn(value), is_placeholder) &&
       std::ranges::none_of(kUsualProviderNames, is_used_undeclared)) {

@@ -68,7 +68,7 @@ class SecurityLoader {
     return settings_.Lookup(own).has_value() ? own : std::string(key);
   }
   bool IsClientListener(const std::string& name) const {
-    return std::ranges::count(config_.listeners, name, &Listener::name) > 0;
+    return std::ranges::contains(config_.listeners, name, &Listener::name);
   }
   bool IsSecured() const {
     return security_.authorizer.enabled ||
@@ -118,7 +118,7 @@ absl::Status SecurityLoader::LoadAuthorizer() {
     if (!users.empty()) Warn(kUsersKey, "every user may do everything: set authorizer.class.name");
     return absl::OkStatus();
   }
-  if (std::ranges::count(kAuthorizerClasses, std::string_view(name)) == 0) {
+  if (!std::ranges::contains(kAuthorizerClasses, std::string_view(name))) {
     return settings_.Error(kClassKey, absl::StrCat("Garam does not run Java classes: use ",
                                                    std::string(kAuthorizerClasses[0])));
   }
@@ -142,7 +142,7 @@ absl::Status SecurityLoader::LoadAuthorizer() {
 absl::Status SecurityLoader::CheckProblems(std::vector<std::string> problems) {
   for (const auto& [key, value] : settings_.Given()) {
     if (key.ends_with("principal.builder.class") &&
-        std::ranges::count(kPrincipalBuilderClasses, std::string_view(value)) == 0) {
+        !std::ranges::contains(kPrincipalBuilderClasses, std::string_view(value))) {
       problems.push_back(settings_.Message(
           key,
           "Garam does not run Java classes: remove the key, or use ssl.principal.mapping.rules"));

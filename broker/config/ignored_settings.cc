@@ -130,7 +130,7 @@ std::string LossIn(std::span<const IgnoredSetting> table, std::string_view name,
   const std::string lower = absl::AsciiStrToLower(std::string(ConfigTrim(value)));
   for (const IgnoredSetting& setting : table) {
     if (!name.starts_with(setting.prefix)) continue;
-    return std::ranges::count(ConfigList(setting.harmless), lower) > 0 ? "" : setting.loss;
+    return std::ranges::contains(ConfigList(setting.harmless), lower) ? "" : setting.loss;
   }
   return "";
 }

@@ -71,7 +71,7 @@ class PeerSecurityLoader {
   // Null unless `name` is one of this node's client listeners.
   const ListenerSecuritySettings* ClientListener(const std::string& name) const {
     const auto found = config_.security.listeners.find(name);
-    const bool listed = std::ranges::count(config_.listeners, name, &Listener::name) > 0;
+    const bool listed = std::ranges::contains(config_.listeners, name, &Listener::name);
     return listed && found != config_.security.listeners.end() ? &found->second : nullptr;
   }
   bool HasSecuredClientListener() const {
@@ -96,7 +96,7 @@ absl::Status PeerSecurityLoader::Load() {
   RETURN_IF_ERROR(LoadOwnKeys());
   RETURN_IF_ERROR(UseControllerListener());
   const std::vector<std::string> roles = settings_.List("process.roles");
-  const bool only_broker = !roles.empty() && std::ranges::count(roles, "controller") == 0 &&
+  const bool only_broker = !roles.empty() && !std::ranges::contains(roles, "controller") &&
                            (!config_.voters.empty() || !config_.bootstrap_servers.empty());
   for (const std::string& name : inter_broker) {
     const ListenerSecuritySettings* const listener = ClientListener(name);
@@ -147,7 +147,7 @@ void PeerSecurityLoader::LoadVoterHosts() {
   if (own == config_.voters.end() || config_.controller_only) return;
   peers_.voter_hosts.push_back(own->address.host);
   for (const VoterAddress& voter : config_.voters) {
-    if (std::ranges::count(peers_.voter_hosts, voter.address.host) > 0) continue;
+    if (std::ranges::contains(peers_.voter_hosts, voter.address.host)) continue;
     peers_.voter_hosts.push_back(voter.address.host);
   }
 }
@@ -301,7 +301,7 @@ bool PeerSecurityLoader::AcceptsUnsignedTokens(const std::string& name) const {
   const auto lookup = [this](std::string_view key) { return settings_.Lookup(key); };
   const auto server = sasl::ServerSettingsOf(name, lookup, java_options_);
   return server.ok() && server->oauth.jwks_url.empty() &&
-         std::ranges::count(server->mechanisms, sasl::Mechanism::kOAuthBearer) > 0;
+         std::ranges::contains(server->mechanisms, sasl::Mechanism::kOAuthBearer);
 }
 
 // The first listener with TLS gives the stores, and the strictest one gives ssl.client.auth.

@@ -75,7 +75,7 @@ bool Login::MayReauthenticate(int16_t version) const {
 kafka::ErrorCode Login::Handshake(std::string_view mechanism, int16_t version) {
   if (logged_in() && !MayReauthenticate(version)) return kafka::ErrorCode::kIllegalSaslState;
   const std::optional<sasl::Mechanism> named = sasl::MechanismNamed(mechanism);
-  if (!named || std::ranges::count(listener_.sasl->mechanisms(), *named) == 0) {
+  if (!named || !std::ranges::contains(listener_.sasl->mechanisms(), *named)) {
     constexpr size_t kNameBytesMax = 20;  // RFC 4422
     Fail(user_.value_or(""),
          fmt::format("it asked for the mechanism {}. Set sasl.mechanism to one of {}",

@@ -180,7 +180,7 @@ void RequestMetrics::Collect(const Shards& shards, MonoTime now, MetricSink& sin
     CollectTimes(shards, key, api, now, sink);
     CollectErrors(shards, key, api, sink);
   }
-  const auto sum = [&shards](Counter RequestCounts::*counter) {
+  const auto sum = [&shards](Counter RequestCounts::* counter) {
     return Sum(shards, [counter](const RequestCounts& counts) -> const Counter& {
       return counts.*counter;
     });

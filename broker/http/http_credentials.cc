@@ -17,7 +17,7 @@ using sasl::Mechanism;
 using sasl::Step;
 
 bool Offers(const sasl::Authenticator& authenticator, Mechanism mechanism) {
-  return std::ranges::count(authenticator.mechanisms(), mechanism) > 0;
+  return std::ranges::contains(authenticator.mechanisms(), mechanism);
 }
 
 Step FailedStep(const std::string& user, std::string cause) {
@@ -76,7 +76,7 @@ std::optional<HttpCredentials> ParseAuthorization(std::string_view header) {
   }
   const size_t colon = decoded.find(':');
   // PLAIN separates its fields with NUL.
-  if (colon == std::string::npos || decoded.find('\0') != std::string::npos) return std::nullopt;
+  if (colon == std::string::npos || decoded.contains('\0')) return std::nullopt;
   return HttpCredentials{.user = decoded.substr(0, colon), .secret = decoded.substr(colon + 1)};
 }
 

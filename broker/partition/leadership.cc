@@ -257,7 +257,7 @@ void Leadership::SyncConfiguration() {
   if (voters.empty() || voters == replicas_) return;
   const Shard& shard = context_.shard;
   for (NodeId node : voters) {
-    if (std::find(replicas_.begin(), replicas_.end(), node) == replicas_.end()) {
+    if (!std::ranges::contains(replicas_, node)) {
       isr_.SetReachable(node, shard.IsUp(node), shard.now());
     }
   }

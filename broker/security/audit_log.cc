@@ -104,7 +104,7 @@ void AuditLog::AddListener(std::string_view listener) {
   logins_.try_emplace(std::string(listener));
 }
 
-void AuditLog::CountLogin(std::string_view listener, uint64_t Logins::*result) {
+void AuditLog::CountLogin(std::string_view listener, uint64_t Logins::* result) {
   const MutexLock lock(mutex_);
   ++(logins_[std::string(listener)].*result);
 }

@@ -61,7 +61,7 @@ class AuditLog {
 
   // Calls `describe` only if the line is written.
   void Write(Lines& lines, LogLevel level, absl::FunctionRef<std::string()> describe);
-  void CountLogin(std::string_view listener, uint64_t Logins::*result);
+  void CountLogin(std::string_view listener, uint64_t Logins::* result);
 
   const Clock& clock_;
   std::array<Counter, kResourceTypes> denials_;

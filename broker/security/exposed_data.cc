@@ -8,7 +8,7 @@ namespace garam {
 namespace {
 
 bool EverybodyCanEnter(const std::filesystem::path& path) {
-  struct stat facts {};
+  struct stat facts{};
   return ::stat(path.c_str(), &facts) == 0 && S_ISDIR(facts.st_mode) &&
          (facts.st_mode & S_IXOTH) != 0;
 }

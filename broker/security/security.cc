@@ -44,7 +44,7 @@ absl::Status InListener(const std::string& name, const absl::Status& error) {
 
 bool ShareAnAuthority(const tls::Context& a, const tls::Context& b) {
   return std::ranges::any_of(a.trusted(), [&b](const tls::Certificate& each) {
-    return std::ranges::count(b.trusted(), each.der, &tls::Certificate::der) > 0;
+    return std::ranges::contains(b.trusted(), each.der, &tls::Certificate::der);
   });
 }
 

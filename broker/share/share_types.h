@@ -37,7 +37,7 @@ struct Acknowledgement {
   Offset last;
   std::vector<AcknowledgeType> types{};  // One for all offsets, or one per offset.
 
-  bool has_renewal() const { return std::ranges::count(types, AcknowledgeType::kRenew) > 0; }
+  bool has_renewal() const { return std::ranges::contains(types, AcknowledgeType::kRenew); }
 };
 
 // KIP-1206. The numbers are those of the protocol.

@@ -109,8 +109,7 @@ bool BackgroundTasks::ContinueSearch(StraySearch& search) const {
     const PartitionImage& partition = place->image();
     const NodeId preferred = partition.replicas.front().node;
     const bool in_sync =
-        std::find(state.isr.begin(), state.isr.end(), preferred) != state.isr.end() &&
-        search.input.live.contains(preferred);
+        std::ranges::contains(state.isr, preferred) && search.input.live.contains(preferred);
     if (preferred != config_.node_id && partition.target.empty() && in_sync) {
       search.strays.push_back({state.group, preferred});
     }

@@ -81,7 +81,7 @@ std::vector<int> FreePorts(size_t count) {
   std::vector<int> ports;
   while (ports.size() < count) {
     const int port = any(random);
-    if (std::find(ports.begin(), ports.end(), port) == ports.end() && IsFree(port)) {
+    if (!std::ranges::contains(ports, port) && IsFree(port)) {
       ports.push_back(port);
     }
   }
@@ -196,7 +196,7 @@ absl::Status LocalBrokers::Restart() {
 
 absl::Status LocalBrokers::Check() {
   for (const auto& [broker, child] : children_) {
-    const bool is_killed = fault_ == Fault::kSignal && std::ranges::count(down_, broker) > 0;
+    const bool is_killed = fault_ == Fault::kSignal && std::ranges::contains(down_, broker);
     if (is_killed || !child->ExitCode()) continue;
     const std::string log = fmt::format("{}/broker-{}.log", directory_, broker);
     return MakeError(Errc::kUnknown,

@@ -303,7 +303,7 @@ size_t Round::led() const {
                                            [](const Partition& each) { return each.was_led; }));
 }
 
-GapTracker::Window Round::LongestGap(GapTracker::Window Ledger::Gaps::*kind) const {
+GapTracker::Window Round::LongestGap(GapTracker::Window Ledger::Gaps::* kind) const {
   GapTracker::Window longest;
   for (const Partition& partition : partitions) {
     const GapTracker::Window& gap = partition.gaps.*kind;
@@ -346,7 +346,7 @@ bool HasResumed(const Traffic::Partition& partition, int32_t broker, Fault fault
   int64_t since_ns = failed_ns;
   // A broker that is still running may acknowledge writes until the fault is detected.
   if (fault != Fault::kSignal) {
-    if (state.leader < 0 || std::ranges::count(state.isr, broker) > 0) return false;
+    if (state.leader < 0 || std::ranges::contains(state.isr, broker)) return false;
     since_ns = std::max(since_ns, state.at_ns);
   }
   // The first acknowledgement may be for a request that was in flight.

@@ -57,7 +57,7 @@ struct Round {
   // The number of partitions that the broker led.
   size_t led() const;
   // The longest stall among the partitions that the broker led, or among all if it led none.
-  GapTracker::Window LongestGap(GapTracker::Window Ledger::Gaps::*kind) const;
+  GapTracker::Window LongestGap(GapTracker::Window Ledger::Gaps::* kind) const;
   // When the last leader election ended; -1 if none was needed.
   int64_t elected_ns() const;
 };

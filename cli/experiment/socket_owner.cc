@@ -62,7 +62,7 @@ std::set<uint64_t> SocketsOfGroup(pid_t group) {
     pid_t pid = 0;
     if (!ParseNumber(process.filename().string(), pid) || getpgid(pid) != group) continue;
     for (const std::filesystem::path& fd : ProcEntries(process / "fd")) {
-      struct stat file {};
+      struct stat file{};
       if (stat(fd.c_str(), &file) == 0 && S_ISSOCK(file.st_mode)) inodes.insert(file.st_ino);
     }
   }

@@ -75,7 +75,7 @@ absl::StatusOr<Acl> ParseResourceWord(const std::string& word, FinalStar star) {
     name.pop_back();
     acl.pattern_type = AclPatternType::kPrefixed;
   }
-  if (name.find('*') == std::string::npos) return acl;
+  if (!name.contains('*')) return acl;
   return ErrorWithHint(
       fmt::format("'{}' has a * before its end", word),
       "An ACL covers one name, a prefix such as 'topic:orders-*', or all names, as "
@@ -136,7 +136,7 @@ std::string ArgumentsOfAcl(const Acl& acl) {
   const bool needs_type = user.starts_with('-') || UserNameOf(user) != user;
   std::string text = fmt::format("{} {} {}", ShellWord(needs_type ? acl.principal : user),
                                  AclWord(acl.operation), ShellWord(ResourceWord(acl)));
-  if (acl.resource_name != "*" && acl.resource_name.find('*') != std::string::npos) {
+  if (acl.resource_name != "*" && acl.resource_name.contains('*')) {
     text += " --literal";
   }
   // Without --host, `garam acl remove` would also remove the denials of single hosts.

@@ -89,7 +89,7 @@ std::string EscapeForBash(std::string_view text) {
   constexpr std::string_view kSpecial = " !\"#$&'()*;<>?[\\]^`{|}~";
   std::string escaped;
   for (const char each : text) {
-    if (kSpecial.find(each) != std::string_view::npos) escaped += '\\';
+    if (kSpecial.contains(each)) escaped += '\\';
     escaped += each;
   }
   return escaped;

@@ -22,7 +22,7 @@ std::string_view KnownName(std::string_view placeholder) {
 
 // The placeholder of the positional argument at `index`. The last placeholder repeats.
 std::string_view PlaceholderAt(std::string_view words, size_t index) {
-  while (index-- > 0 && words.find(' ') != std::string_view::npos) {
+  while (index-- > 0 && words.contains(' ')) {
     words.remove_prefix(words.find(' ') + 1);
   }
   return words.substr(0, words.find(' '));
@@ -64,7 +64,7 @@ Completion CompleteLine(std::span<const CommandGroup> groups, std::vector<std::s
     const std::string_view placeholder =
         PlaceholderAt(parsed->action->words, parsed->options.words().size());
     completion.names = KnownName(placeholder);
-    if (placeholder.find("OPERATION") == std::string_view::npos) return completion;
+    if (!placeholder.contains("OPERATION")) return completion;
     for (const std::string& word : OperationWords()) {
       if (word.starts_with(typed)) suggestions.push_back({word});
     }

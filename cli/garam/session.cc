@@ -41,9 +41,7 @@ std::string WithPorts(const std::string& brokers) {
 
 // Node -1 is a bootstrap address. Warnings about it are noise once any bootstrap broker is
 // reachable.
-bool IsAboutBootstrapAddress(std::string_view warning) {
-  return warning.find("node -1 ") != std::string_view::npos;
-}
+bool IsAboutBootstrapAddress(std::string_view warning) { return warning.contains("node -1 "); }
 
 }  // namespace
 
@@ -166,7 +164,7 @@ void Session::PrintNote(std::string_view text) {
 void Session::PrintError(const absl::Status& status, std::string_view about) {
   EndProgress();
   std::string text(status.message());
-  if (!about.empty() && text.find(fmt::format("'{}'", about)) == std::string::npos) {
+  if (!about.empty() && !text.contains(fmt::format("'{}'", about))) {
     text = fmt::format("{}: {}", about, text);
   }
   std::string hint = HintFor(status);

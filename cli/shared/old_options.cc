@@ -73,7 +73,7 @@ std::vector<Argument> SplitArguments(const Invocation& invocation,
     argument.name = word.substr(0, word.find('=')).substr(word.starts_with("--") ? 2 : 1);
     const Option* const own = OptionNamed(options, argument.name);
     if (own == nullptr) argument.old = OldOptionNamed(argument.name, invocation.name, options);
-    if (word.find('=') != std::string::npos || at + 1 == words.size()) continue;
+    if (word.contains('=') || at + 1 == words.size()) continue;
     const bool takes_next = own != nullptr
                                 ? own->type != Option::Type::kFlag && !own->is_value_optional
                                 : argument.old != nullptr && argument.old->has_value &&
@@ -119,9 +119,7 @@ bool ReplaceOldOptions(Invocation& invocation, std::span<const Option> options) 
     invocation.arguments = std::move(words);
     return true;
   }
-  const auto sets_password = [](const std::string& word) {
-    return word.find("SCRAM-SHA-") != std::string::npos;
-  };
+  const auto sets_password = [](const std::string& word) { return word.contains("SCRAM-SHA-"); };
   if (std::ranges::any_of(words, sets_password)) {
     invocation.err
         << "If nobody can log in yet, give the first user to a broker: set garam.initial.users "

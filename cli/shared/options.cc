@@ -127,7 +127,7 @@ absl::StatusOr<Options> Options::Parse(const Syntax& syntax,
 
 absl::Status Options::Check(std::initializer_list<std::string_view> names) const {
   for (const auto& [name, values] : given_) {
-    if (names.size() > 0 && std::find(names.begin(), names.end(), name) == names.end()) continue;
+    if (names.size() > 0 && !std::ranges::contains(names, name)) continue;
     const Option* const option = syntax_.Find(name);
     if (option == nullptr) continue;
     if (values.size() > 1 && !option->is_repeatable) {
@@ -162,9 +162,9 @@ std::vector<std::string> Options::Texts(std::string_view name) const {
 }
 
 std::string HideSecret(const std::string& argument) {
-  if (argument.find('=') == std::string::npos) return argument;
+  if (!argument.contains('=')) return argument;
   for (const char* word : {"password=", "password =", "jaas.config", "secret", "keystore.key"}) {
-    if (argument.find(word) != std::string::npos) return "[hidden]";
+    if (argument.contains(word)) return "[hidden]";
   }
   return argument;
 }

@@ -54,7 +54,7 @@ absl::Status WriteWholeFile(const std::string& path, std::string_view bytes, Fil
     unlink(temporary.c_str());
   };
   mode_t mode = readers == FileReaders::kOwner ? 0600 : 0644;
-  struct stat old {};
+  struct stat old{};
   if (if_exists == IfFileExists::kReplace && stat(path.c_str(), &old) == 0) {
     // The group's permissions must not pass to another group.
     const bool has_owners = fchown(descriptor, old.st_uid, old.st_gid) == 0;

@@ -30,7 +30,7 @@ std::vector<AclOperation> ApplicableOperations(AclResourceType type) {
 
 bool IsApplicable(AclOperation operation, AclResourceType type) {
   return operation == AclOperation::kAll ||
-         std::ranges::count(ApplicableOperations(type), operation) > 0;
+         std::ranges::contains(ApplicableOperations(type), operation);
 }
 
 std::vector<AclOperation> ProducerOperations(AclResourceType type) {

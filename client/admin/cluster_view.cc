@@ -187,7 +187,7 @@ size_t ReplicationFactorOf(const Topic& topic, const PartitionMetadata& partitio
                            const Moving& moving) {
   const auto move = moving.find({*topic.name, partition.partition_index});
   return static_cast<size_t>(std::ranges::count_if(partition.replica_nodes, [&](int32_t broker) {
-    return move == moving.end() || std::ranges::count(move->second.adding, broker) == 0;
+    return move == moving.end() || !std::ranges::contains(move->second.adding, broker);
   }));
 }
 

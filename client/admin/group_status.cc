@@ -246,8 +246,7 @@ void ReadMembers(client::Client& client, std::span<GroupStatus> groups) {
 }
 
 void ReadCommittedOffsets(client::Client& client, std::span<GroupStatus> groups) {
-  ForEachGroupBatch(
-      client, groups, [](const GroupStatus&) { return true; }, FetchOffsetsOfBatch);
+  ForEachGroupBatch(client, groups, [](const GroupStatus&) { return true; }, FetchOffsetsOfBatch);
 }
 
 absl::StatusOr<GroupStatus> ReadGroupStatus(client::Client& client, const std::string& id) {

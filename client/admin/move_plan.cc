@@ -18,10 +18,6 @@ namespace {
 constexpr int64_t kSmallBytes = 1 << 20;
 constexpr int64_t kSmallSharePercent = 2;
 
-bool Has(const std::vector<int32_t>& replicas, int32_t broker) {
-  return std::find(replicas.begin(), replicas.end(), broker) != replicas.end();
-}
-
 // The size from which a partition is balanced by bytes. Partitions are small below kSmallBytes, and
 // also if together they hold at most kSmallSharePercent of one broker's share. The result does not
 // depend on where the replicas are, so a second plan classifies the partitions like the first.
@@ -103,7 +99,8 @@ class Planner {
     return EvenOut(movable_, leader_counts_,
                    [](const std::vector<int32_t>& replicas, int32_t from, int32_t to) {
                      std::vector<int32_t> moved;
-                     if (replicas.front() != from || !Has(replicas, to)) return moved;
+                     if (replicas.front() != from || !std::ranges::contains(replicas, to))
+                       return moved;
                      moved = replicas;
                      std::iter_swap(moved.begin(), std::find(moved.begin(), moved.end(), to));
                      return moved;
@@ -165,7 +162,7 @@ class Planner {
 
   // A move must not reduce the number of racks that have a replica.
   bool CanMove(const std::vector<int32_t>& replicas, int32_t from, int32_t to) const {
-    return Has(replicas, from) && !Has(replicas, to) &&
+    return std::ranges::contains(replicas, from) && !std::ranges::contains(replicas, to) &&
            (IsRackUsed(replicas, from, from) || !IsRackUsed(replicas, from, to));
   }
 
@@ -184,7 +181,7 @@ class Planner {
     const std::vector<int32_t>& replicas = placement.replicas;
     std::vector<std::tuple<bool, int64_t, int32_t>> choice;
     for (const auto& [broker, target] : goal_.brokers) {
-      if (!target.is_up || Has(replicas, broker)) continue;
+      if (!target.is_up || std::ranges::contains(replicas, broker)) continue;
       choice.emplace_back(IsRackUsed(replicas, broker, broker), LoadFor(placement, broker), broker);
     }
     const auto best = std::min_element(choice.begin(), choice.end());

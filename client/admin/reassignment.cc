@@ -66,7 +66,7 @@ std::vector<Placement> PlacementsOf(const std::vector<Topic>& topics, const Movi
       if (move == moving.end()) continue;
       placement.replicas = move->second.replicas;  // The move may be newer than `topics`.
       std::erase_if(placement.replicas, [&](int32_t each) {
-        return std::ranges::count(move->second.removing, each) > 0;
+        return std::ranges::contains(move->second.removing, each);
       });
     }
   }
@@ -157,7 +157,7 @@ PlanLoads LoadsOf(const ReassignmentPlan& plan) {
     for (const int32_t broker : before) add(loads.before[broker], broker == before.front());
     for (const int32_t broker : after) {
       add(loads.after[broker], broker == after.front());
-      if (std::ranges::count(before, broker) == 0) add(loads.copied, false);
+      if (!std::ranges::contains(before, broker)) add(loads.copied, false);
     }
   }
   return loads;

@@ -5,8 +5,8 @@
 namespace garam::admin {
 
 ReplicaState StateOfReplica(const PartitionMetadata& partition, int32_t broker, bool is_read_only) {
-  if (std::ranges::count(partition.offline_replicas, broker) > 0) return ReplicaState::kDown;
-  const bool is_in_sync = std::ranges::count(partition.isr_nodes, broker) > 0;
+  if (std::ranges::contains(partition.offline_replicas, broker)) return ReplicaState::kDown;
+  const bool is_in_sync = std::ranges::contains(partition.isr_nodes, broker);
   // The ISR of a read-only partition lists the replicas that serve reads.
   if (is_read_only) return is_in_sync ? ReplicaState::kReadOnly : ReplicaState::kWaiting;
   if (partition.leader_id < 0) return ReplicaState::kWaiting;

@@ -21,7 +21,7 @@ absl::Status CheckNewUserName(const std::string& name) {
 }
 
 std::optional<std::string> AclHostOf(const std::string& host) {
-  if (host.find('\0') != std::string::npos) return std::nullopt;
+  if (host.contains('\0')) return std::nullopt;
   in6_addr address{};
   if (host == "*" || inet_pton(AF_INET, host.c_str(), &address) == 1) return host;
   if (inet_pton(AF_INET6, host.c_str(), &address) != 1) return std::nullopt;

@@ -128,7 +128,7 @@ absl::StatusOr<std::map<int64_t, std::string>> TransactionalIdsOf(
 bool IncludesPartition(const Transaction& transaction, const TopicPartition& partition) {
   return std::ranges::any_of(transaction.topics, [&](const auto& topic) {
     return topic.topic == partition.topic &&
-           std::ranges::count(topic.partitions, partition.partition) > 0;
+           std::ranges::contains(topic.partitions, partition.partition);
   });
 }
 

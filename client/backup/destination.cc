@@ -123,8 +123,8 @@ bool Destination::IsBeingOpened(const std::vector<Topic>& topics) const {
 }
 
 bool Destination::HasMarkOfAnyRun(const std::vector<Topic>& topics) const {
-  return std::ranges::any_of(
-      topics, [&](const Topic& t) { return OwnId(t).find(kOpeningMark) != std::string::npos; });
+  return std::ranges::any_of(topics,
+                             [&](const Topic& t) { return OwnId(t).contains(kOpeningMark); });
 }
 
 SourceChange Destination::ChangeSinceOpening(const std::vector<Topic>& topics,
@@ -163,7 +163,7 @@ absl::Status Destination::CheckOwned(const Topic& topic) const {
   }
   const std::string id = RestoreIdIn(existing_.at(topic.name).own);
   if (id.starts_with(topic.id.ToString()) &&
-      (topic.missing_checksum != 0 || id.find(kMissingPart) != std::string::npos)) {
+      (topic.missing_checksum != 0 || id.contains(kMissingPart))) {
     return client::ErrorWithHint(
         fmt::format("the missing objects of topic {} have changed since its restore began",
                     topic.name),
@@ -290,12 +290,12 @@ std::string Destination::ConfigOf(const Topic& topic, const std::string& key) co
 }
 
 bool Destination::Compacts(const Topic& topic) const {
-  return ConfigOf(topic, "cleanup.policy").find("compact") != std::string::npos;
+  return ConfigOf(topic, "cleanup.policy").contains("compact");
 }
 
 int64_t Destination::RetainedSinceMs(const Topic& topic) const {
   int64_t retention_ms = -1;
-  const bool deletes = ConfigOf(topic, "cleanup.policy").find("delete") != std::string::npos &&
+  const bool deletes = ConfigOf(topic, "cleanup.policy").contains("delete") &&
                        ParseNumber(ConfigOf(topic, "retention.ms"), retention_ms) &&
                        retention_ms >= 0;
   const auto elapsed = std::chrono::floor<client::milliseconds>(network_.Now() - created_at_);

@@ -40,7 +40,7 @@ File::~File() {
 }
 
 absl::StatusOr<int64_t> File::Size() const {
-  struct stat facts {};
+  struct stat facts{};
   if (fstat(descriptor_, &facts) != 0) return FileError(errno, "read", path_);
   return facts.st_size;
 }

@@ -101,7 +101,7 @@ std::optional<int64_t> TombstoneRetentionMs(const Topic& topic) {
   Configs configs = topic.configs;
   configs.insert(topic.inherited.begin(), topic.inherited.end());
   int64_t retention_ms = 0;
-  const bool compacts = configs["cleanup.policy"].find("compact") != std::string::npos &&
+  const bool compacts = configs["cleanup.policy"].contains("compact") &&
                         ParseNumber(configs["delete.retention.ms"], retention_ms);
   return compacts ? std::optional(retention_ms) : std::nullopt;
 }
@@ -181,7 +181,7 @@ Merged MergeTopics(const std::vector<Topic>& topics, const std::set<size_t>& res
   return merged;
 }
 
-bool IsReplaced(const std::string& name) { return name.find('@') != std::string::npos; }
+bool IsReplaced(const std::string& name) { return name.contains('@'); }
 
 std::string SourceNameOf(const std::string& name) { return name.substr(0, name.find('@')); }
 

@@ -49,7 +49,7 @@ class FieldCondition {
   }
 
   bool HoldsForText(std::string_view text) const {
-    if (comparison_ == Comparison::kContains) return text.find(operand_) != std::string_view::npos;
+    if (comparison_ == Comparison::kContains) return text.contains(operand_);
     return HoldsFor(text <=> operand_);
   }
 
@@ -129,7 +129,7 @@ class FieldFilter final : public Filter {
 
   Match MatchBytes(std::string_view bytes, size_t /*earlier_bytes*/) override {
     scanner_ = JsonScanner(bytes);
-    has_escapes_ = bytes.find('\\') != std::string_view::npos;
+    has_escapes_ = bytes.contains('\\');
     match_ = Match::kNo;
     const bool is_object = bytes.starts_with('{');
     const bool is_whole = Value({}, 0) && scanner_.IsAtEnd();

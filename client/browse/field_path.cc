@@ -66,7 +66,7 @@ absl::StatusOr<PathStep> TakeName(std::string_view& rest, bool has_wildcards) {
 absl::StatusOr<std::vector<PathStep>> ParseFieldPath(std::string_view path) {
   // A name may begin with a dollar sign, as $ref does.
   const bool has_root = path == "$" || path.starts_with("$.") || path.starts_with("$[");
-  const bool has_wildcards = has_root || path.find('[') != std::string_view::npos;
+  const bool has_wildcards = has_root || path.contains('[');
   std::string_view rest = path.substr(has_root ? 1 : 0);
   std::vector<PathStep> steps;
   if (!has_root && !rest.starts_with('[')) {

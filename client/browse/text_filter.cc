@@ -32,7 +32,7 @@ class TextFilter final : public Filter {
     if (earlier_bytes > record_bytes_max_) return Match::kUnknown;
     const size_t bytes_max = record_bytes_max_ - earlier_bytes;
     if (Find(bytes, bytes_max)) return Match::kYes;
-    if (bytes.find('\\') != std::string_view::npos) {
+    if (bytes.contains('\\')) {
       DecodeJsonEscapes(bytes, decoded_);
       if (Find(decoded_, bytes_max)) return Match::kYes;
     }

@@ -314,7 +314,7 @@ absl::StatusOr<int32_t> Client::NodeOf(const Target& target, Time deadline) {
   if (target.kind == Target::Kind::kNode) return target.number;
   if (target.kind == Target::Kind::kController || target.kind == Target::Kind::kAny) {
     const bool is_listed =
-        pinned_ && std::ranges::count(cluster_->brokers, *pinned_, &Broker::node_id) > 0;
+        pinned_ && std::ranges::contains(cluster_->brokers, *pinned_, &Broker::node_id);
     return is_listed ? *pinned_ : cluster_->controller_id;
   }
   const auto known = nodes_.find(target);

@@ -17,7 +17,7 @@ namespace {
 
 struct Duration {
   std::string_view key;
-  milliseconds ClientSettings::*field;
+  milliseconds ClientSettings::* field;
   bool is_long = false;  // Whether its type in Kafka's clients is LONG rather than INT.
 };
 constexpr Duration kDurations[] = {

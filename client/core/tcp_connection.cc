@@ -264,8 +264,8 @@ void SystemNetwork::Pause(std::chrono::milliseconds duration) {
 }
 
 std::string Endpoint::ToString() const {
-  return host.find(':') == std::string::npos ? fmt::format("{}:{}", host, port)
-                                             : fmt::format("[{}]:{}", host, port);
+  return !host.contains(':') ? fmt::format("{}:{}", host, port)
+                             : fmt::format("[{}]:{}", host, port);
 }
 
 Network& TcpNetwork() {

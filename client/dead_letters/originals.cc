@@ -105,7 +105,7 @@ bool IsOriginalUnavailable(const absl::Status& error) {
 
 absl::StatusOr<bool> Originals::IsTrusted(const Failure& failure) {
   if (failure.topic.empty() || failure.topic == consent_.target ||
-      std::ranges::count(consent_.trusted, failure.topic) > 0) {
+      std::ranges::contains(consent_.trusted, failure.topic)) {
     return true;
   }
   ASSIGN_OR_RETURN(const bool is_named, IsNamedAfter(failure.topic));
@@ -251,10 +251,10 @@ absl::Status Originals::CheckCorrection(const Letter& letter, const browse::Cont
   ASSIGN_OR_RETURN(const bool is_trusted, IsTrusted(letter.failure));
   if (is_trusted || consent_.target.empty()) return absl::OkStatus();
   for (const auto& header : correction.headers) {
-    if (std::ranges::count(letter.record.contents.headers, header) > 0) continue;
+    if (std::ranges::contains(letter.record.contents.headers, header)) continue;
     const absl::StatusOr<browse::Record> original = Read(letter);
     if (IsTemporary(original.status())) return original.status();
-    if (original.ok() && std::ranges::count(original->contents.headers, header) > 0) {
+    if (original.ok() && std::ranges::contains(original->contents.headers, header)) {
       return UntrustedTopic(letter.failure.topic);
     }
   }

@@ -21,8 +21,7 @@ absl::StatusOr<bool> IsKnownAsCompacted(client::Client& client, const std::strin
   if (client::CodeOf(configs.status()) == kafka::ErrorCode::kTopicAuthorizationFailed) return false;
   RETURN_IF_ERROR(configs.status());
   return std::ranges::any_of(*configs, [](const client::Config& each) {
-    return each.name == "cleanup.policy" &&
-           each.value.value_or("").find("compact") != std::string::npos;
+    return each.name == "cleanup.policy" && each.value.value_or("").contains("compact");
   });
 }
 

@@ -87,7 +87,7 @@ absl::Status AddIndex(std::string_view name, AvroType& type) {
 
 std::string Qualified(std::string_view name, std::string_view space) {
   if (name.starts_with('.')) return std::string(name.substr(1));
-  if (space.empty() || name.find('.') != std::string_view::npos) return std::string(name);
+  if (space.empty() || name.contains('.')) return std::string(name);
   return fmt::format("{}.{}", space, name);
 }
 

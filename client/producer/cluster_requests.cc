@@ -37,7 +37,7 @@ std::vector<client::Endpoint> BrokerAddresses(const kafka::MetadataResponse& clu
 void AddAddresses(std::vector<client::Endpoint>& addresses,
                   const std::vector<client::Endpoint>& more) {
   for (const client::Endpoint& address : more) {
-    if (std::ranges::count(addresses, address) == 0) addresses.push_back(address);
+    if (!std::ranges::contains(addresses, address)) addresses.push_back(address);
   }
 }
 
@@ -136,8 +136,7 @@ absl::Status ClusterLookups::OnAuthenticationError(const absl::Status& status) {
   std::ranges::rotate(addresses_, std::ranges::find(addresses_, address));
   SwitchBroker();
   // An address that may belong to another listener must not end the producer while brokers restart.
-  if (!listed_.empty() && std::ranges::count(listed_, address) == 0)
-    std::erase(addresses_, address);
+  if (!listed_.empty() && !std::ranges::contains(listed_, address)) std::erase(addresses_, address);
   return client::KafkaError(kafka::ErrorCode::kNetworkException, message);
 }
 
@@ -169,7 +168,7 @@ void ClusterLookups::UpdateAddresses(const kafka::MetadataResponse& cluster) {
   std::vector<client::Endpoint> current = settings_.client.bootstrap;
   AddAddresses(current, listed_);
   std::erase_if(addresses_,
-                [&](const auto& each) { return std::ranges::count(current, each) == 0; });
+                [&](const auto& each) { return !std::ranges::contains(current, each); });
   AddAddresses(addresses_, current);
 }
 

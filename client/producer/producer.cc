@@ -469,7 +469,7 @@ void ThreadedProducer::ReportBatch(const QueuedBatch& batch, MonoTime now, bool 
 
 void ThreadedProducer::Warn(std::string_view line) {
   const MutexLock lock(mutex_);
-  if (is_closing_ || std::ranges::count(warnings_, line) > 0) return;
+  if (is_closing_ || std::ranges::contains(warnings_, line)) return;
   const MonoTime now = Now();
   std::erase_if(warned_,
                 [&](const auto& each) { return now - each.second >= kRepeatWarningAfter; });

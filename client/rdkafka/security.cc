@@ -38,9 +38,7 @@ absl::StatusOr<NativeSecurity> TranslateSecurity(const client::Security& securit
 }
 
 absl::Status RejectedAuthentication(int error, std::string_view reason) {
-  const auto mentions = [reason](std::string_view text) {
-    return reason.find(text) != std::string_view::npos;
-  };
+  const auto mentions = [reason](std::string_view text) { return reason.contains(text); };
   if (error == RD_KAFKA_RESP_ERR__AUTHENTICATION &&
       (mentions("Authentication failed") || mentions("invalid_token") ||
        mentions("Unsupported SASL mechanism"))) {

@@ -80,7 +80,7 @@ Value Assignors(const std::string& value) {
     // librdkafka cannot offer eager and cooperative assignors together: the first one decides.
     const bool fits =
         names.empty() || (names[0] == kCooperativeSticky) == (found->second == kCooperativeSticky);
-    if (fits && std::ranges::count(names, found->second) == 0) names.emplace_back(found->second);
+    if (fits && !std::ranges::contains(names, found->second)) names.emplace_back(found->second);
   }
   return names.empty() ? "range" : absl::StrJoin(names, ",");
 }

@@ -81,7 +81,7 @@ absl::Status Subscription::RefreshMatching() {
   std::vector<std::string> topics;
   for (const auto& [topic, error] :
        RequestTopics(handle_, /*all_topics=*/true).value_or(TopicErrors())) {
-    const bool is_internal = std::ranges::count(kInternalTopics, topic) > 0;
+    const bool is_internal = std::ranges::contains(kInternalTopics, topic);
     if (is_internal && settings_.excludes_internal_topics) continue;
     if (matches_(topic)) topics.push_back(topic);
   }

@@ -55,7 +55,7 @@ absl::StatusOr<std::vector<sasl::Url>> RegistryUrlsOf(const std::string& list) {
     }
     absl::StatusOr<sasl::Url> url = sasl::ParseUrl(text);
     if (!url.ok()) return ErrorAt(fmt::format("{}: ", kUrlKey), url.status());
-    if (url->target.find('?') != std::string::npos) {
+    if (url->target.contains('?')) {
       return sasl::InvalidSetting(fmt::format("{} must not have a query", kUrlKey));
     }
     while (url->target.ends_with('/')) url->target.pop_back();
@@ -90,7 +90,7 @@ absl::StatusOr<std::string> AuthorizationOf(RegistryProperties& properties) {
         "basic.auth.user.info and bearer.auth.token are both set: remove one of them");
   }
   if (!user.empty()) {
-    if (user.find(':') != std::string::npos) return "Basic " + sasl::EncodeBase64(user);
+    if (user.contains(':')) return "Basic " + sasl::EncodeBase64(user);
     return sasl::InvalidSetting("basic.auth.user.info must be USER:PASSWORD");
   }
   if (!std::ranges::all_of(token, [](char c) { return c > ' ' && c < 0x7F; })) {
@@ -117,7 +117,7 @@ absl::StatusOr<RegistrySettings> RegistrySettingsOf(const Properties& properties
   settings.tls = *std::move(tls);
   RETURN_IF_ERROR(reader.CheckAllRead());
   const bool has_plaintext =
-      std::ranges::count(settings.urls, sasl::Url::Scheme::kHttp, &sasl::Url::scheme) > 0;
+      std::ranges::contains(settings.urls, sasl::Url::Scheme::kHttp, &sasl::Url::scheme);
   if (has_plaintext && settings.tls != tls::Settings{}) {
     return sasl::InvalidSetting(fmt::format(
         "{}ssl.* is set, so each URL in {} must begin with https://", kPrefix, kUrlKey));

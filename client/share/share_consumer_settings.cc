@@ -27,7 +27,7 @@ constexpr std::string_view kRefusedByShareGroups[] = {
 
 struct ShareNumber {
   std::string_view key;
-  int32_t ShareConsumerSettings::*field;
+  int32_t ShareConsumerSettings::* field;
   int32_t min = 0;
 };
 constexpr ShareNumber kShareNumbers[] = {

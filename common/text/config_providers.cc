@@ -183,7 +183,7 @@ ConfigProviders::ConfigProviders(std::map<std::string, std::string> settings, Va
       allowed_classes_(JavaOptions(variables_, program).SystemProperty(kAllowedClassesProperty)) {}
 
 bool ConfigProviders::IsDeclared(const std::string& provider) const {
-  return std::ranges::count(ConfigList(Setting("config.providers").value_or("")), provider) > 0;
+  return std::ranges::contains(ConfigList(Setting("config.providers").value_or("")), provider);
 }
 
 absl::StatusOr<std::string> ConfigProviders::Resolve(std::string_view value, Origin origin,
@@ -226,7 +226,7 @@ absl::StatusOr<std::string> ConfigProviders::Read(const ConfigReference& referen
     return Unresolved("Garam does not run Java classes: set ", prefix, "class to ", kFileProvider,
                       ", ", kDirectoryProvider, " or ", kVariableProvider);
   }
-  if (allowed_classes_ && std::ranges::count(ConfigList(*allowed_classes_), type) == 0) {
+  if (allowed_classes_ && !std::ranges::contains(ConfigList(*allowed_classes_), type)) {
     return Unresolved("-D", kAllowedClassesProperty, " does not list ", type);
   }
   const std::string list_key = prefix + AllowListOf(type);

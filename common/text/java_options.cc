@@ -88,7 +88,7 @@ bool JavaOption::RequestsOcsp() const {
 }
 
 bool JavaOption::RestrictsTls() const {
-  return value != "false" && std::ranges::count(kTlsRestrictions, std::string_view(name)) > 0;
+  return value != "false" && std::ranges::contains(kTlsRestrictions, std::string_view(name));
 }
 
 JavaOptions::JavaOptions(const Variables& variables, JavaProgram program) {
@@ -108,7 +108,7 @@ JavaOptions::JavaOptions(const Variables& variables, JavaProgram program) {
 }
 
 bool JavaOptions::IsSource(std::string_view variable) {
-  return std::ranges::count(kJavaOptionSources, variable, &JavaOptionSource::variable) > 0;
+  return std::ranges::contains(kJavaOptionSources, variable, &JavaOptionSource::variable);
 }
 
 std::optional<std::string> JavaOptions::SystemProperty(std::string_view name) const {

@@ -79,7 +79,7 @@ std::optional<std::chrono::minutes> ParseZone(std::string_view text) {
 }  // namespace
 
 absl::StatusOr<int64_t> ParseDateTime(std::string_view text) {
-  if (text.find('T') == std::string_view::npos) {
+  if (!text.contains('T')) {
     return absl::InvalidArgumentError(
         "Error parsing timestamp. It does not contain a 'T' according to ISO8601 format");
   }

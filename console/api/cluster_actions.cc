@@ -205,7 +205,7 @@ Result ListReassignments(const Call& call) {
   ASSIGN_OR_RETURN(const auto list, call.input.List<std::string>("topic"));
   const std::set<std::string> topics(list.begin(), list.end());
   const auto without = [](std::vector<int32_t> replicas, const std::vector<int32_t>& others) {
-    std::erase_if(replicas, [&](int32_t broker) { return std::ranges::count(others, broker) > 0; });
+    std::erase_if(replicas, [&](int32_t broker) { return std::ranges::contains(others, broker); });
     return BrokerIdsJson(replicas);
   };
   boost::json::array moves;

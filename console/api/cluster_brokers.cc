@@ -165,7 +165,7 @@ Result GetClusterDisks(const Call& call) {
 Result GetBrokerConfigs(const Call& call) {
   ASSIGN_OR_RETURN(const int32_t broker, call.input.Required<int32_t>("broker"));
   ASSIGN_OR_RETURN(const kafka::MetadataResponse cluster, call.client.Cluster());
-  if (std::ranges::count(cluster.brokers, broker, &client::Client::Broker::node_id) == 0) {
+  if (!std::ranges::contains(cluster.brokers, broker, &client::Client::Broker::node_id)) {
     return absl::NotFoundError(fmt::format("broker {} is down or does not exist", broker));
   }
   ASSIGN_OR_RETURN(std::vector<client::Config> configs,

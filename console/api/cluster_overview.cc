@@ -33,7 +33,7 @@ struct OverviewFilter {
   bool Matches(const admin::Topic& topic, const admin::PartitionCounts& counts) const {
     if (admin::IsShownAsInternal(topic) && !has_internal) return false;
     if (only_problems && counts.leaderless + counts.under_replicated == 0) return false;
-    return absl::AsciiStrToLower(*topic.name).find(text) != std::string::npos;
+    return absl::AsciiStrToLower(*topic.name).contains(text);
   }
 };
 
@@ -51,8 +51,8 @@ boost::json::object TilesJson(const admin::PartitionMetadata& partition, bool is
     const admin::ReplicaState state = admin::StateOfReplica(partition, broker, is_read_only);
     boost::json::object replica{{"broker", broker},
                                 {"state", kReplicaStateNames.at(static_cast<size_t>(state))}};
-    if (std::ranges::count(move.adding, broker) > 0) replica["move"] = "adding";
-    if (std::ranges::count(move.removing, broker) > 0) replica["move"] = "removing";
+    if (std::ranges::contains(move.adding, broker)) replica["move"] = "adding";
+    if (std::ranges::contains(move.removing, broker)) replica["move"] = "removing";
     replicas.push_back(std::move(replica));
   }
   return {{"partition", partition.partition_index},

@@ -35,8 +35,8 @@ Result KeepSearched(const Input& input, std::vector<T>& items, TextOf text_of) {
   counts["count"] = items.size();
   std::erase_if(items, [&](const T& item) {
     const std::string text = absl::AsciiStrToLower(text_of(item));
-    return std::ranges::any_of(
-        words, [&text](const std::string& word) { return text.find(word) == std::string::npos; });
+    return std::ranges::any_of(words,
+                               [&text](const std::string& word) { return !text.contains(word); });
   });
   counts["matching_count"] = items.size();
   items.resize(std::min(items.size(), kListedUsersOrAclsMax));

@@ -138,8 +138,7 @@ Result GetTransactions(const Call& call) {
       {"count", all.size()},
       {"open_count", std::ranges::count_if(all, IsOpenTransaction, &ListedTransaction::state)}};
   std::erase_if(all, [&search](const ListedTransaction& each) {
-    return each.state.transactional_id.find(search) == std::string::npos &&
-           Exact(each.state.producer_id) != search;
+    return !each.state.transactional_id.contains(search) && Exact(each.state.producer_id) != search;
   });
   result["matching_count"] = all.size();
   all.resize(std::min(all.size(), kListedTransactionsMax));

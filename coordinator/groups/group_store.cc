@@ -134,7 +134,7 @@ void GroupStore::DropPending(const Row& row, uint64_t before) {
 }
 
 template <class GroupKey, class State>
-absl::Status GroupStore::ApplyTo(std::optional<State> Group::*kind, const std::string& group,
+absl::Status GroupStore::ApplyTo(std::optional<State> Group::* kind, const std::string& group,
                                  const GroupRecordKey& key, const std::optional<Bytes>& value) {
   if (value) {
     std::optional<State>& state = groups_[group].*kind;

@@ -82,7 +82,7 @@ class GroupStore {
   // For all kinds of groups that the broker assigns to: `GroupKey` is of the record with which
   // such a group goes.
   template <class GroupKey, class State>
-  absl::Status ApplyTo(std::optional<State> Group::*kind, const std::string& group,
+  absl::Status ApplyTo(std::optional<State> Group::* kind, const std::string& group,
                        const GroupRecordKey& key, const std::optional<Bytes>& value);
   absl::Status ApplyShareState(const kafka::SharePartitionStateKey& key,
                                const std::optional<Bytes>& value);

@@ -127,7 +127,7 @@ class JaasParser {
     if (AtComment()) return Expected("'*/' at the end of this comment");
     if (rest_.starts_with('"') || rest_.starts_with('\'')) return QuotedText();
     std::string word;
-    while (!rest_.empty() && !AtComment() && kJaasSpace.find(rest_[0]) == std::string_view::npos &&
+    while (!rest_.empty() && !AtComment() && !kJaasSpace.contains(rest_[0]) &&
            std::string_view("{};=\"'").find(rest_[0]) == std::string_view::npos) {
       word += Take();
     }
@@ -250,8 +250,7 @@ TextMap SystemPropertiesOf(std::string_view java_options) {
   if (options.size() >= 2 && options.starts_with('"') && options.ends_with('"')) {
     options = options.substr(1, options.size() - 2);
   }
-  std::ranges::replace_if(
-      options, [](char c) { return kJaasSpace.find(c) != std::string_view::npos; }, ' ');
+  std::ranges::replace_if(options, [](char c) { return kJaasSpace.contains(c); }, ' ');
   TextMap properties;
   for (std::string_view option : SplitAt(options, ' ')) {
     if (!SkipPrefix(option, "-D")) continue;

@@ -69,7 +69,7 @@ absl::Status CheckScopes(const Jwt& token, const ClaimRules& rules) {
   const std::vector<std::string> granted =
       SplitList(fmt::format("{}", fmt::join(TextsOfClaim(token, rules.scope_claim), " ")), ' ');
   for (const std::string& scope : rules.scopes) {
-    if (std::ranges::count(granted, scope) == 0) {
+    if (!std::ranges::contains(granted, scope)) {
       return absl::PermissionDeniedError("the token lacks the scope " + Excerpt(scope));
     }
   }

@@ -100,7 +100,7 @@ std::shared_ptr<const KeySet::Key> ImportSigningKey(const boost::json::object& j
 
 bool SignatureMatches(const Jwt& token, const std::string& algorithm, const KeySet::Key& key) {
   // RFC 7515 forbids padding, and cjose 0.6.2.1 aborts the process on misplaced padding.
-  if (token.text.find('=') != std::string::npos) return false;
+  if (token.text.contains('=')) return false;
   if (token.signature.size() != key.signature_bytes) return false;
   const std::unique_ptr<cjose_jws_t, void (*)(cjose_jws_t*)> jws(
       cjose_jws_import(token.text.data(), token.text.size(), nullptr), &cjose_jws_release);
@@ -145,7 +145,7 @@ absl::Status KeySet::Verify(const Jwt& token) const {
   }
   std::vector<const Key*> fitting;
   for (const auto& key : keys_) {
-    if ((id.empty() || key->id == id) && std::ranges::count(key->algorithms, algorithm) > 0) {
+    if ((id.empty() || key->id == id) && std::ranges::contains(key->algorithms, algorithm)) {
       fitting.push_back(key.get());
     }
   }

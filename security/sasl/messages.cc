@@ -24,7 +24,7 @@ std::string EncodeSaslName(std::string_view name) {
 
 std::optional<std::string> DecodeSaslName(std::string_view text) {
   std::string name = absl::StrReplaceAll(std::string(text), {{"=2C", ","}, {"=3D", "="}});
-  if (name.empty() || name.find('\0') != std::string::npos || EncodeSaslName(name) != text) {
+  if (name.empty() || name.contains('\0') || EncodeSaslName(name) != text) {
     return std::nullopt;
   }
   return name;

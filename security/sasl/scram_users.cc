@@ -55,7 +55,7 @@ absl::StatusOr<TextMap> ParseAddScramFields(std::string_view text) {
     const size_t equals = text.find('=');
     const std::string_view key = Trimmed(text.substr(0, equals));
     // An unknown key may be the rest of a password with a comma, so the message omits it.
-    if (equals == std::string_view::npos || std::ranges::count(kAddScramKeys, key) == 0) {
+    if (equals == std::string_view::npos || !std::ranges::contains(kAddScramKeys, key)) {
       return InvalidSetting(
           "--add-scram takes the keys name, password, iterations, salt and saltedpassword; put a "
           "value that contains a comma in double quotes");

@@ -31,7 +31,7 @@ struct Authenticator::State {
   absl::Status key_set_error ABSL_GUARDED_BY(refresh_mutex);
 
   bool Enables(Mechanism mechanism) const {
-    return std::ranges::count(settings.mechanisms, mechanism) > 0;
+    return std::ranges::contains(settings.mechanisms, mechanism);
   }
   std::shared_ptr<const TextMap> PlainUsers() {
     const MutexLock lock(users_mutex);

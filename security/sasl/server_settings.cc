@@ -31,7 +31,7 @@ absl::Status ReadMechanisms(const SettingReader& keys, ServerSettings& settings)
           settings.listener, kKey));
     } else if (!mechanism) {
       return keys.Invalid(kKey, fmt::format("{} is not among {}", Excerpt(name), kChoice));
-    } else if (std::ranges::count(settings.mechanisms, *mechanism) == 0) {
+    } else if (!std::ranges::contains(settings.mechanisms, *mechanism)) {
       settings.mechanisms.push_back(*mechanism);
     }
   }

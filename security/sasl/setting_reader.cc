@@ -38,8 +38,8 @@ absl::StatusOr<std::string> SettingReader::KafkaClass(
   const std::string value = Text(key);
   if (value.empty()) return value;
   const std::string name = value.substr(value.rfind('.') + 1);
-  if (value.find("org.apache.kafka.common.security.") == std::string::npos ||
-      std::ranges::count(supported, name) == 0) {
+  if (!value.contains("org.apache.kafka.common.security.") ||
+      !std::ranges::contains(supported, name)) {
     return Invalid(key, fmt::format("Garam cannot load the Java class {}; remove the key, or name "
                                     "one of Kafka's classes {}",
                                     Excerpt(value), fmt::join(supported, ", ")));

@@ -18,8 +18,7 @@ absl::string_view AbslView(std::string_view text) { return {text.data(), text.si
 // Abseil's decoders also accept white space, and dots as padding.
 bool HasOnlyBase64(std::string_view text, std::string_view symbols) {
   return std::ranges::all_of(text, [symbols](char c) {
-    return absl::ascii_isalnum(static_cast<unsigned char>(c)) ||
-           symbols.find(c) != std::string_view::npos;
+    return absl::ascii_isalnum(static_cast<unsigned char>(c)) || symbols.contains(c);
   });
 }
 

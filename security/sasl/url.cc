@@ -22,7 +22,7 @@ absl::StatusOr<Url> ParseHttpUrl(Url::Scheme scheme, std::string_view text) {
           .port = static_cast<uint16_t>(scheme == Url::Scheme::kHttps ? 443 : 80),
           .target = std::string(text.substr(host.size()))};
   if (!url.target.starts_with('/')) url.target.insert(0, "/");
-  if (host.find('@') != std::string_view::npos) {
+  if (host.contains('@')) {
     return InvalidSetting("the URL must not contain a user name or a password");
   }
   if (const size_t colon = host.rfind(':'); colon != std::string_view::npos && host.back() != ']') {

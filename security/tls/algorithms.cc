@@ -34,13 +34,12 @@ absl::Status AddCipherSuite(const std::string& name, Algorithms& algorithms) {
         "TLS_AES_256_GCM_SHA384",
         Quoted(name));
   }
-  if (name.find("_NULL_") != name.npos || name.find("_anon_") != name.npos) {
+  if (name.contains("_NULL_") || name.contains("_anon_")) {
     return ConfigError("ssl.cipher.suites contains {}, which lacks encryption or authentication",
                        name);
   }
   // Only the names of TLSv1.2 include a key exchange.
-  std::string& list =
-      name.find("_WITH_") != name.npos ? algorithms.tls12_ciphers : algorithms.tls13_ciphers;
+  std::string& list = name.contains("_WITH_") ? algorithms.tls12_ciphers : algorithms.tls13_ciphers;
   if (!list.empty()) list += ':';
   list += translated;
   return absl::OkStatus();

@@ -146,7 +146,7 @@ bool CoversHost(const Certificate& certificate, std::string_view host) {
   if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
   if (host.ends_with('.')) host.remove_suffix(1);
   // OpenSSL takes a leading dot to mean any subdomain.
-  if (host.empty() || host.starts_with('.') || host.find('\0') != host.npos) return false;
+  if (host.empty() || host.starts_with('.') || host.contains('\0')) return false;
   const X509Ptr parsed(FromDer(d2i_X509, certificate.der));
   if (parsed == nullptr) return false;
   if (const auto address = ParseAddress(std::string(host))) {

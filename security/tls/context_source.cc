@@ -30,7 +30,7 @@ absl::Status CheckSuccessor(const Certificate& current, const Certificate& next,
   }
   if (settings.allow_san_changes || !current.has_alternative_names) return absl::OkStatus();
   for (const std::string& name : current.names) {
-    if (next.has_alternative_names && std::ranges::count(next.names, name) > 0) continue;
+    if (next.has_alternative_names && std::ranges::contains(next.names, name)) continue;
     return ConfigError(
         "the certificate in {} lacks the current certificate's name {}: restart, or set "
         "ssl.allow.san.changes=true",

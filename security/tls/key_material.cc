@@ -16,7 +16,7 @@ constexpr off_t kStoreBytesMax = 16 << 20;
 
 absl::StatusOr<std::string> ReadStoreFile(std::string_view key, const std::string& path) {
   if (path.empty()) return std::string();
-  struct stat file {};
+  struct stat file{};
   if (::stat(path.c_str(), &file) == 0) {
     // Docker creates a directory in place of a mounted file that does not exist.
     if (!S_ISREG(file.st_mode)) {

@@ -30,7 +30,7 @@ void SearchNextToLibcrypto(OSSL_LIB_CTX* context) {
     return;
   }
   const std::string path = library.dli_fname;
-  if (path.find('/') == std::string::npos) return;
+  if (!path.contains('/')) return;
   const std::string directory = path.substr(0, path.rfind('/')) + "/ossl-modules";
   if (::access(directory.c_str(), X_OK) != 0) return;
   OSSL_PROVIDER_set_default_search_path(context, directory.c_str());

@@ -78,7 +78,7 @@ bool IsRevocationListError(int error) {
       X509_V_ERR_CRL_SIGNATURE_FAILURE, X509_V_ERR_CRL_NOT_YET_VALID,
       X509_V_ERR_CRL_HAS_EXPIRED,       X509_V_ERR_KEYUSAGE_NO_CRL_SIGN,
       X509_V_ERR_DIFFERENT_CRL_SCOPE,   X509_V_ERR_UNHANDLED_CRITICAL_CRL_EXTENSION};
-  return std::ranges::count(kErrors, error) > 0;
+  return std::ranges::contains(kErrors, error);
 }
 
 }  // namespace garam::tls

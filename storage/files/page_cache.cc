@@ -131,7 +131,7 @@ int64_t CacheVersionTracker::ChangedFrom(uint64_t version) {
 }
 
 void CacheVersionTracker::CheckForOtherWriter() {
-  struct stat about {};
+  struct stat about{};
   const bool is_known = ::fstat(descriptor_, &about) == 0;
   const int64_t modified_ns = NanosOf(about.st_mtim);
   const bool has_other_writer = modifying_ == 0 && modified_ns > modified_until_ns_ &&

@@ -141,7 +141,7 @@ class PosixFile final : public File {
   }
 
   absl::Status Allocate(int64_t position, int64_t count) override {
-    struct statvfs about {};
+    struct statvfs about{};
     if (::fstatvfs(fd_.get(), &about) != 0) return Error("statvfs");
     const FileSystem::Space space = SpaceIn(about);
     if (space.usable_bytes - count < KeptFreeBytes(space.total_bytes)) {
@@ -163,13 +163,13 @@ class PosixFile final : public File {
   }
 
   absl::StatusOr<int64_t> Size() override {
-    struct stat about {};
+    struct stat about{};
     if (::fstat(fd_.get(), &about) != 0) return Error("stat");
     return about.st_size;
   }
 
   absl::StatusOr<int64_t> ModifiedMs() override {
-    struct stat about {};
+    struct stat about{};
     if (::fstat(fd_.get(), &about) != 0) return Error("stat");
     return int64_t{about.st_mtim.tv_sec} * 1000 + about.st_mtim.tv_nsec / 1'000'000;
   }
@@ -177,7 +177,7 @@ class PosixFile final : public File {
   // The kernel refuses a write lease while another descriptor is open. It signals the holder of a
   // lease when the file is opened, so the signal is one that is ignored by default.
   References OtherReferences() override {
-    struct stat about {};
+    struct stat about{};
     if (::fstat(fd_.get(), &about) != 0 || about.st_nlink > 0 ||
         ::fcntl(fd_.get(), F_SETSIG, SIGURG) != 0) {
       return References::kLinkOrUnknown;
@@ -310,7 +310,7 @@ absl::StatusOr<std::unique_ptr<FileLock>> PosixFileSystem::Lock(const std::strin
 }
 
 absl::StatusOr<FileSystem::Space> PosixFileSystem::SpaceOf(const std::string& path) {
-  struct statvfs about {};
+  struct statvfs about{};
   if (::statvfs(path.c_str(), &about) != 0) return PathError("statvfs", path);
   return SpaceIn(about);
 }

@@ -57,7 +57,7 @@ class FileLister {
   }
 
   absl::Status AddFile(const std::string& path) {
-    struct stat facts {};
+    struct stat facts{};
     if (fstatat(root_, path.c_str(), &facts, 0) != 0) {
       return IsPathMissing() ? absl::OkStatus() : LastSystemError();
     }
@@ -74,7 +74,7 @@ class FileLister {
 
 bool IsDirectoryEntry(DIR* directory, const dirent& entry) {
   if (entry.d_type != DT_UNKNOWN && entry.d_type != DT_LNK) return entry.d_type == DT_DIR;
-  struct stat facts {};
+  struct stat facts{};
   return fstatat(dirfd(directory), entry.d_name, &facts, 0) == 0 && S_ISDIR(facts.st_mode);
 }
 

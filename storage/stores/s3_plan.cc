@@ -21,8 +21,7 @@ bool IsHostLabel(std::string_view text) {
 }
 
 bool IsAddressLiteral(std::string_view host) {
-  return host.find(':') != std::string_view::npos ||
-         host.find_first_not_of("0123456789.") == std::string_view::npos;
+  return host.contains(':') || host.find_first_not_of("0123456789.") == std::string_view::npos;
 }
 
 class S3Planner {

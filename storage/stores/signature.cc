@@ -67,7 +67,7 @@ std::string UriEncoded(std::string_view text, std::string_view kept) {
   for (const char c : text) {
     const auto byte = static_cast<unsigned char>(c);
     const bool is_plain = absl::ascii_isalnum(byte) || c == '-' || c == '_' || c == '.' ||
-                          c == '~' || kept.find(c) != std::string_view::npos;
+                          c == '~' || kept.contains(c);
     encoded += is_plain ? std::string(1, c) : fmt::format("%{:02X}", byte);
   }
   return encoded;

@@ -82,7 +82,7 @@ absl::StatusOr<OpenedPath> StoreDirectory::OpenRoot() {
   if (!root.is_open() && IsPathMissing()) {
     return StoreError("the store's directory does not exist; create it, or mount its volume");
   }
-  struct stat facts {};
+  struct stat facts{};
   if (!root.is_open() || fstat(root.descriptor(), &facts) != 0) return LastSystemError();
   const std::pair identity(facts.st_dev, facts.st_ino);
   {
@@ -112,7 +112,7 @@ absl::Status StoreDirectory::SweepUploadsIfDue(int root) {
   const int64_t oldest = SystemClock().WallMs() / 1000 - kAbandonedAfter.count();
   return VisitDirectory(root, kUploadsDirectory, [&](std::string_view name, bool) {
     const std::string path = fmt::format("{}{}", kUploadsDirectory, name);
-    struct stat facts {};
+    struct stat facts{};
     // Another process may sweep at the same time, so a failure is no error.
     if (fstatat(root, path.c_str(), &facts, 0) == 0 && facts.st_mtime < oldest) {
       unlinkat(root, path.c_str(), 0);
@@ -138,7 +138,7 @@ absl::StatusOr<Bytes> StoreDirectory::Read(const std::string& key, int64_t posit
   ASSIGN_OR_RETURN(const OpenedPath root, OpenRoot());
   const OpenedPath file(root.descriptor(), key, O_RDONLY | O_NONBLOCK);
   if (!file.is_open() && IsPathMissing()) return NoSuchObject("the object does not exist");
-  struct stat facts {};
+  struct stat facts{};
   if (!file.is_open() || fstat(file.descriptor(), &facts) != 0) return LastSystemError();
   if (!S_ISREG(facts.st_mode)) return NoSuchObject("the object does not exist");
   if (facts.st_size - position < static_cast<int64_t>(size)) return ObjectEndsEarly();

@@ -110,7 +110,7 @@ absl::StatusOr<StoreTexts> StoreSettingsOfUrl(std::string_view url) {
     return StoreTexts{{store_key::kBucket, std::string(bucket)},
                       {store_key::kPrefix, std::string(url.substr(bucket.size()))}};
   }
-  if (!sasl::SkipPrefix(url, "file://") && url.find("://") != std::string_view::npos) {
+  if (!sasl::SkipPrefix(url, "file://") && url.contains("://")) {
     return InvalidSetting("an object store must be s3://BUCKET/PREFIX or a directory");
   }
   return StoreTexts{{store_key::kRoot, std::string(url)}};
@@ -125,8 +125,7 @@ std::string StoreText(const StoreTexts& texts, const std::string& name) {
 
 absl::StatusOr<sasl::Url> ParseStoreEndpoint(std::string_view text, std::string_view source) {
   absl::StatusOr<sasl::Url> url = sasl::ParseUrl(text);
-  if (url.ok() && url->scheme != sasl::Url::Scheme::kFile &&
-      url->target.find('?') == std::string::npos) {
+  if (url.ok() && url->scheme != sasl::Url::Scheme::kFile && !url->target.contains('?')) {
     return url;
   }
   return InvalidSetting(

@@ -24,7 +24,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
       storage::AwsFailure({.status = 403, .body = Bytes::Copy(text)}, {.secret = "hunter2"})
           .message());
   fuzz::Require(message.size() < 2000 && message.find_first_of("\r\n\x1b") == std::string::npos &&
-                    message.find("hunter2") == std::string::npos,
+                    !message.contains("hunter2"),
                 "a server's text is not safe for the log:", message);
   return 0;
 }

@@ -342,8 +342,7 @@ class Simulation {
     };
     Await("every transaction to end", ended, CatchUpTime());
     // A record that was on its way may have opened one again.
-    Await(
-        "all replicas to be equal", [&] { return ended() && Settled(); }, CatchUpTime());
+    Await("all replicas to be equal", [&] { return ended() && Settled(); }, CatchUpTime());
     healed_ms_ = std::chrono::duration_cast<Millis>(world_.now() - healed).count();
     if (world_.failed()) return;  // Some nodes may be down.
     CompareMetadata();

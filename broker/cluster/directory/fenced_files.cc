@@ -27,7 +27,7 @@ bool BelongsToBroker(storage::FileSystem& files, const std::string& data_directo
   const absl::StatusOr<std::vector<std::string>> inside = files.List(data_directory + "/" + name);
   if (!inside.ok()) return false;
   return inside->empty() ? storage::ParseLogFolderName(name).has_value()
-                         : std::ranges::count(*inside, "partition.properties") > 0;
+                         : std::ranges::contains(*inside, "partition.properties");
 }
 
 }  // namespace

@@ -127,7 +127,7 @@ ClusterUse ClusterFormation::Use() const {
 
 bool ClusterFormation::MayReturn(NodeId node) const {
   return options_.nodes.peers().contains(node) ||
-         std::ranges::count(options_.image()->fenced(), node, &NodeIncarnation::first) > 0;
+         std::ranges::contains(options_.image()->fenced(), node, &NodeIncarnation::first);
 }
 
 void ClusterFormation::OnAnnounced(const Announcement& announcement) {
@@ -218,7 +218,7 @@ void ClusterFormation::OnAdopted(const FormationProposal& proposal, bool founder
 // the other.
 void ClusterFormation::CheckLoneStart(const std::function<void(absl::Status)>& done) {
   const std::vector<VoterAddress>& voters = options_.config.voters;
-  if (!voters.empty() && std::ranges::count(voters, options_.self.node, &VoterAddress::node) == 0) {
+  if (!voters.empty() && !std::ranges::contains(voters, options_.self.node, &VoterAddress::node)) {
     return done(MakeError(Errc::kInconsistentClusterId,
                           "this node has run alone, and controller.quorum.voters now names only "
                           "other nodes: to join their cluster, use a new data directory and keep "

@@ -19,7 +19,7 @@ constexpr int kFarSlowerFactor = 8;
 constexpr int kLimitsUntilHungAlone = 5;
 
 bool ListsAsReached(const std::optional<NodeCondition>& condition, NodeId node) {
-  return condition && std::ranges::count(condition->reached, node) > 0;
+  return condition && std::ranges::contains(condition->reached, node);
 }
 
 // The shortest of the last kProbesKept probes, or zero if there are too few. Two or three suffice

@@ -24,7 +24,7 @@ bool HasCaughtUp(NodeId node, const PartitionImage& partition, const LeaderState
   const auto present = std::ranges::find(partition.replicas, node, &ReplicaImage::node);
   if (present == partition.replicas.end()) return IsBeingReassigned(partition);
   return present->incarnation == wanted->incarnation && state.leader != kNoNode &&
-         state.isr_version > 0 && std::ranges::count(state.isr, node) > 0;
+         state.isr_version > 0 && std::ranges::contains(state.isr, node);
 }
 
 std::string CatchUpWatch::Problem() const {

@@ -154,7 +154,7 @@ std::vector<NodeId> StopChecks::Round::UnreachedBy(NodeId node,
   std::vector<NodeId> unreached;
   if (condition.degradation == raft::Degradation::kNone) return unreached;
   for (const NodeId other : env_.nodes.live()) {
-    if (other != node && std::ranges::count(condition.reached, other) == 0) {
+    if (other != node && !std::ranges::contains(condition.reached, other)) {
       unreached.push_back(other);
     }
   }

@@ -12,7 +12,7 @@ namespace {
 constexpr int64_t kVoterLagMax = 64;
 
 bool HasNode(const std::vector<ReplicaImage>& members, NodeId node) {
-  return std::ranges::count(members, node, &ReplicaImage::node) > 0;
+  return std::ranges::contains(members, node, &ReplicaImage::node);
 }
 
 bool IsWitness(const PartitionImage& members, NodeId node) {
@@ -107,7 +107,7 @@ void StopDecision::AddPartition(const std::string& topic, int32_t index,
 bool StopDecision::TakesPart(const Group& group) const {
   const PartitionImage& members = group.members;
   return IsMember(members, stopping_) ||
-         (HasNode(members.leaving, stopping_) && std::ranges::count(group.isr, stopping_) > 0);
+         (HasNode(members.leaving, stopping_) && std::ranges::contains(group.isr, stopping_));
 }
 
 // A move in progress may end this state, so only its target counts.
@@ -183,8 +183,8 @@ std::string StopDecision::WhyTooFew(const Group& group, const std::vector<Replic
   size_t in_sync = 0;
   for (const ReplicaImage& voter : voters) {
     // A new replica becomes a voter only when it has caught up.
-    const bool is_new = std::ranges::count(group.members.replicas, voter) == 0;
-    if (counts(voter, !is_new && std::ranges::count(group.isr, voter.node) == 0)) ++in_sync;
+    const bool is_new = !std::ranges::contains(group.members.replicas, voter);
+    if (counts(voter, !is_new && !std::ranges::contains(group.isr, voter.node))) ++in_sync;
   }
   const bool witness_votes = has_witness && counts(*group.members.witness, false);
   if (AcceptsWrites(voters.size(), in_sync, witness_votes, group.min_isr)) return "";

@@ -109,7 +109,7 @@ std::span<const ConfigOption> RunningOptions() { return kRunningOptions; }
 
 const ConfigOption* FindRunningOption(std::string_view name) {
   if (const TopicOption* topic = FindTopicOptionByBrokerKey(name)) return &topic->option;
-  if (std::ranges::count(kDynamicBrokerKeys, name) > 0) return FindBrokerOption(name);
+  if (std::ranges::contains(kDynamicBrokerKeys, name)) return FindBrokerOption(name);
   const auto found = std::find_if(kRunningOptions.begin(), kRunningOptions.end(),
                                   [&](const ConfigOption& option) { return option.name == name; });
   return found == kRunningOptions.end() ? nullptr : &*found;

@@ -90,7 +90,7 @@ constexpr std::array kTieringOptions = {
 std::span<const ConfigOption> TieringOptions() { return kTieringOptions; }
 
 bool IsTieringKey(std::string_view name) {
-  return std::ranges::count(kTieringOptions, name, &ConfigOption::name) > 0;
+  return std::ranges::contains(kTieringOptions, name, &ConfigOption::name);
 }
 
 }  // namespace garam

@@ -60,7 +60,7 @@ class CoordinatorListing : public std::enable_shared_from_this<CoordinatorListin
     const PartitionState state = request_->broker().StateOf(*topic_, next_);
     const NodeId lister = topic_->name == kOffsetsTopic ? state.serving() : state.leader;
     if (lister != kNoNode) return lister != self;
-    return std::find(state.replicas.begin(), state.replicas.end(), self) == state.replicas.end();
+    return !std::ranges::contains(state.replicas, self);
   }
 
   const RequestPtr request_;

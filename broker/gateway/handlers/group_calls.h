@@ -112,7 +112,7 @@ void CallCoordinatorIfAllowed(Request& request, AclOperation operation, std::str
 template <class T, class Response, class Answer, class Call, class Fill>
 void AnswerEachGroup(const RequestPtr& request, AclOperation operation,
                      const std::vector<std::string_view>& names,
-                     std::vector<Answer> Response::*answers, Call call, Fill fill) {
+                     std::vector<Answer> Response::* answers, Call call, Fill fill) {
   const std::vector<std::string> groups = EachOnce(names);
   auto response = std::make_shared<Response>();
   ((*response).*answers).resize(groups.size());

@@ -141,10 +141,7 @@ GroupCoordinator::Env ConsumerGroups::EnvOf(Shard& shard, const Image& image,
   };
   return {.limits = settings_.limits,
           .random = shard.random(),
-          .now =
-              [&shard] {
-                return Moment{shard.now(), shard.clock().WallMs()};
-              },
+          .now = [&shard] { return Moment{shard.now(), shard.clock().WallMs()}; },
           .append =
               [this](const std::vector<GroupRecord>& records, GroupCoordinator::StatusDone done) {
                 host_.Append(records, std::move(done));

@@ -46,10 +46,7 @@ TransactionCoordinator::Env Transactions::EnvOf(const CoordinatorHost::Parts& pa
   Shard& shard = parts.context.shard;
   return {
       .limits = settings_.limits,
-      .now =
-          [&shard] {
-            return Moment{shard.now(), shard.clock().WallMs()};
-          },
+      .now = [&shard] { return Moment{shard.now(), shard.clock().WallMs()}; },
       .append =
           [this](const std::vector<KeyedRecord>& records, TransactionCoordinator::StatusDone done) {
             host_.Append(records, std::move(done));

@@ -100,7 +100,7 @@ void RemoteCleaner::SurveyAgain() {
 absl::Status RemoteCleaner::OnSurveyed(const std::vector<StartMarker>& markers) {
   const Term term = context_.partition.replica.core().term();
   // The store can have lost this leader's marker.
-  if (std::ranges::count(markers, term, &StartMarker::term) == 0) published_.reset();
+  if (!std::ranges::contains(markers, term, &StartMarker::term)) published_.reset();
   const storage::TierState state = *writer_.LatestTier();
   if (Mutated(Mutation::kStartMarkerIgnored)) return absl::OkStatus();
   const Offset start = std::min(MarkedStart(markers, context_.partition.Epochs(), term),

@@ -81,7 +81,7 @@ absl::StatusOr<Roster> RegisterAndRead(ZooKeeperSession& session, const std::str
   ASSIGN_OR_RETURN(Roster roster, ReadRoster(session, chroot));
   // A second broker with the same id must not overwrite the address of the running one.
   const bool is_registered =
-      std::ranges::count(roster.registered, ListedNode{self.node, self.control_address}) > 0 ||
+      std::ranges::contains(roster.registered, ListedNode{self.node, self.control_address}) ||
       roster.HasOtherProcessOf(self);
   const bool is_running = std::ranges::any_of(roster.running, [&](const NodeIdentity& running) {
     return running.incarnation == self.incarnation && running.cluster_id == self.cluster_id;

@@ -91,7 +91,7 @@ absl::StatusOr<backup::TopicMatcher> MakeMatcher(const Options& options) {
     filters.push_back(*filter);
   }
   return backup::TopicMatcher([patterns, filters](const std::string& name) {
-    if (backup::IsReplaced(name)) return std::ranges::count(patterns, name) > 0;
+    if (backup::IsReplaced(name)) return std::ranges::contains(patterns, name);
     return filters.empty() ||
            std::ranges::any_of(filters, [&](const auto& filter) { return filter.Matches(name); });
   });

@@ -112,7 +112,7 @@ std::string SavedTimeText(int64_t time_ms) {
 }
 
 absl::StatusOr<backup::Location> OpenLocation(const std::string& text) {
-  if (text.find("://") == text.npos) return backup::Location(text);
+  if (!text.contains("://")) return backup::Location(text);
   return OpenStoreLocation(text);
 }
 

@@ -63,7 +63,7 @@ absl::StatusOr<int> ListConfigs(Session& session) {
   for (const client::Config& setting : settings) {
     const bool is_wanted = keys.empty()
                                ? setting.config_source != kDefault || session.options().Has("all")
-                               : std::find(keys.begin(), keys.end(), setting.name) != keys.end();
+                               : std::ranges::contains(keys, setting.name);
     if (!is_wanted) continue;
     const std::string_view from = SourceName(setting.config_source);
     table.Add({setting.name,

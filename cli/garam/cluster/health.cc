@@ -116,7 +116,7 @@ absl::StatusOr<HealthReport> CheckHealth(Session& session) {
   }
   if (!report.problems.empty()) {
     const std::string problem = ReadClusterProblem(*client);
-    if (!problem.empty() && std::ranges::count(report.problems, problem) == 0) {
+    if (!problem.empty() && !std::ranges::contains(report.problems, problem)) {
       report.problems.push_back(problem);
     }
     return report;

@@ -111,7 +111,7 @@ Table LagTable(const std::vector<TopicLag>& now, const std::vector<TopicLag>* be
       // A partition's first commit would count its whole offset as newly read.
       const bool is_known = last != nullptr && last->partitions == each.partitions &&
                             last->committed == each.committed && elapsed.count() > 0;
-      const auto add = [&](int64_t TopicLag::*count) {
+      const auto add = [&](int64_t TopicLag::* count) {
         row.emplace_back(
             is_known ? boost::json::value((each.*count - *last.*count) * 1'000 / elapsed.count())
                      : boost::json::value());

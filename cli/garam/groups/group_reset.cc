@@ -28,7 +28,7 @@ std::string CompleteDateTime(std::string text) {
   const size_t zone = std::min(text.find_first_of("Z+-", clock), text.size());
   std::string time = text.substr(clock, zone - clock);
   if (std::count(time.begin(), time.end(), ':') == 1) time += ":00";
-  if (time.find('.') == std::string::npos) time += ".000";
+  if (!time.contains('.')) time += ".000";
   return text.substr(0, clock) + time + text.substr(zone);
 }
 

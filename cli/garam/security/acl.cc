@@ -80,8 +80,7 @@ absl::StatusOr<int> AddAclRules(Session& session, AclPermission permission) {
   RETURN_IF_ERROR(client::CreateAcls(*client, acls));
   PrintAclChanges(session, acls, "Added", "added");
   const auto is_group = [](const Acl& acl) { return acl.resource_type == AclResourceType::kGroup; };
-  if (session.words()[1].find("consumer") != std::string::npos &&
-      std::ranges::none_of(acls, is_group)) {
+  if (session.words()[1].contains("consumer") && std::ranges::none_of(acls, is_group)) {
     session.PrintNote("A consumer in a group also needs the group: add group:NAME.");
   }
   return 0;

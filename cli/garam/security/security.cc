@@ -98,7 +98,7 @@ std::string ExampleAddress(const Options& options, const tls::Certificate& certi
   const auto found = std::ranges::find_if(
       certificate.names, [](const std::string& name) { return !name.starts_with('*'); });
   std::string host = found == certificate.names.end() ? "localhost" : *found;
-  if (host.find(':') != std::string::npos) host = fmt::format("[{}]", host);
+  if (host.contains(':')) host = fmt::format("[{}]", host);
   return options.Text("brokers").value_or(host + ":9092");
 }
 
@@ -151,7 +151,7 @@ void NoteUnfitCertificate(Session& session, const SecurityPlan& plan,
   const std::string renew = "garam security renew " + ShellWord(plan.directory);
   std::vector<std::string> missing;
   for (const std::string& host : plan.hosts) {
-    if (std::ranges::count(certificate.names, host) == 0 && !tls::CoversHost(certificate, host)) {
+    if (!std::ranges::contains(certificate.names, host) && !tls::CoversHost(certificate, host)) {
       missing.push_back(host);
     }
   }

@@ -72,7 +72,7 @@ absl::StatusOr<tls::KeyMaterial> IssueFromDirectory(const std::string& directory
                                                     const std::string& common_name,
                                                     std::vector<std::string> hosts, int64_t days) {
   // The commands connect to 127.0.0.1 by default.
-  if (std::ranges::count(hosts, "localhost") > 0 && std::ranges::count(hosts, "127.0.0.1") == 0) {
+  if (std::ranges::contains(hosts, "localhost") && !std::ranges::contains(hosts, "127.0.0.1")) {
     hosts.emplace_back("127.0.0.1");
   }
   ASSIGN_OR_RETURN(const std::string key, ReadSecurityFile(directory, kAuthorityKeyFile));
@@ -226,7 +226,7 @@ absl::StatusOr<ClientFiles> IssueClientCertificate(const std::string& directory,
   constexpr size_t kCommonNameMax = 64;
   const auto is_legal = [](char each) {
     return absl::ascii_isalnum(static_cast<unsigned char>(each)) ||
-           std::string_view("._@-").find(each) != std::string_view::npos;
+           std::string_view("._@-").contains(each);
   };
   if (user.empty() || user.size() > kCommonNameMax || !std::ranges::all_of(user, is_legal)) {
     return ErrorWithHint(fmt::format("a certificate cannot be issued for '{}'", user),

@@ -107,7 +107,7 @@ absl::StatusOr<std::set<std::string>> SelectedPrincipals(const Options& options,
                                                          std::string_view option) {
   std::set<std::string> principals = TrimmedValues(options, option);
   for (const std::string& principal : principals) {
-    if (principal.find(':') != std::string::npos) continue;
+    if (principal.contains(':')) continue;
     return absl::InvalidArgumentError(fmt::format(
         "expected a string in format principalType:principalName but got {}", principal));
   }

@@ -72,7 +72,7 @@ absl::StatusOr<Added> ReadAdded(const Options& options) {
   for (const auto& [name, value] : added) {
     const auto is_legal = [](char each) {
       return std::isalnum(static_cast<unsigned char>(each)) ||
-             std::string_view("$._-").find(each) != std::string_view::npos;
+             std::string_view("$._-").contains(each);
     };
     if (!std::all_of(name.begin(), name.end(), is_legal)) {
       return absl::InvalidArgumentError(

@@ -98,7 +98,7 @@ absl::Status CheckOptionScopes(const Options& options) {
   for (const auto& [option, actions] : kScopes) {
     if (!options.Has(option)) continue;
     for (const std::string_view action : kTopicsActions) {
-      const bool is_allowed = std::find(actions.begin(), actions.end(), action) != actions.end();
+      const bool is_allowed = std::ranges::contains(actions, action);
       if (options.Has(action) && !is_allowed) return NotTogether(option, action);
     }
   }
@@ -170,7 +170,7 @@ absl::StatusOr<Replicas> ParseReplicas(const std::string& text) {
       if (!ParseNumber(node, id)) {
         return absl::InvalidArgumentError(fmt::format("For input string: \"{}\"", node));
       }
-      if (std::find(nodes.begin(), nodes.end(), id) != nodes.end()) {
+      if (std::ranges::contains(nodes, id)) {
         return absl::InvalidArgumentError(
             fmt::format("Partition replica lists may not contain duplicate entries: {}", id));
       }

@@ -82,7 +82,7 @@ absl::Status DeleteOffsetsOf(client::Client& client, const std::string& group,
   std::vector<TopicPartition> partitions;
   std::vector<std::string> whole;  // Topics given without a list of partitions.
   for (const std::string& topic : topics) {
-    if (topic.find(':') == std::string::npos) {
+    if (!topic.contains(':')) {
       whole.push_back(topic);
       continue;
     }

@@ -230,7 +230,7 @@ absl::StatusOr<std::set<TopicPartition>> ReadNamedPartitions(
   std::set<TopicPartition> named;
   std::vector<std::string> topics;
   for (const std::string& argument : arguments) {
-    if (argument.find(':') == std::string::npos) {
+    if (!argument.contains(':')) {
       topics.push_back(argument);
       continue;
     }

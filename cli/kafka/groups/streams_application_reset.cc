@@ -84,7 +84,7 @@ class ApplicationReset {
     std::vector<std::string> topics;
     for (const std::string& list : options_.Texts(option)) {
       for (const auto part : absl::StrSplit(list, ',', absl::SkipEmpty())) {
-        if (std::ranges::count(topics, std::string(part)) == 0) topics.emplace_back(part);
+        if (!std::ranges::contains(topics, std::string(part))) topics.emplace_back(part);
       }
     }
     return topics;

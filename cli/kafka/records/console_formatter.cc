@@ -76,7 +76,7 @@ class DefaultFormatter final : public Formatter {
   template <class Field>
   struct Property {
     string_view name;
-    Field DefaultFormatter::*field;
+    Field DefaultFormatter::* field;
   };
   static const Property<bool> kFlags[8];
   static const Property<std::string> kTexts[4];

@@ -96,7 +96,7 @@ absl::Status DumpSegmentAt(const std::string& path, const DumpSettings& settings
   const int descriptor = open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
   if (descriptor < 0) return CannotReadSegment(path, std::strerror(errno));
   const absl::Cleanup close_file = [descriptor] { close(descriptor); };
-  struct stat about {};
+  struct stat about{};
   if (fstat(descriptor, &about) != 0) return CannotReadSegment(path, std::strerror(errno));
   if (!S_ISREG(about.st_mode)) return CannotReadSegment(path, "it is not a regular file");
   const auto read_at = [&](int64_t position, size_t count) -> absl::StatusOr<std::string> {

@@ -128,7 +128,7 @@ absl::StatusOr<Values> ReadBrokerKeys(const std::string& file) {
   ASSIGN_OR_RETURN(Values values, Read(file));
   std::erase_if(values, [&](const auto& entry) {
     return !IsConfigProviderKey(entry.first) &&
-           std::ranges::count(kUsed, std::string_view(entry.first)) == 0;
+           !std::ranges::contains(kUsed, std::string_view(entry.first));
   });
   return client::ResolveReferences(std::move(values));
 }

@@ -168,11 +168,11 @@ class ClassicGroup {
   std::map<std::string, std::string> static_ids_;  // Instance id to member id.
   std::map<std::string, MonoTime> pending_;  // Were told their id, and are awaited until then.
 
-  std::optional<MonoTime> join_until_;  // PreparingRebalance.
-  bool initial_delay_ = false;          // It is the delay of an empty group's first rebalance …
-  bool joined_meanwhile_ = false;       // … in which somebody else came
-  Duration delay_left_ = Duration(0);   // … and which may be drawn out by this.
-  std::optional<MonoTime> sync_until_;  // CompletingRebalance.
+  std::optional<MonoTime> join_until_;     // PreparingRebalance.
+  bool initial_delay_ = false;             // It is the delay of an empty group's first rebalance …
+  bool joined_meanwhile_ = false;          // … in which somebody else came
+  Duration delay_left_ = Duration(0);      // … and which may be drawn out by this.
+  std::optional<MonoTime> sync_until_;     // CompletingRebalance.
   MonoTime next_check_ = MonoTime::max();  // No member expires before.
   mutable std::optional<size_t> bytes_;    // Nothing: to be counted.
   RebalanceNotes notes_;

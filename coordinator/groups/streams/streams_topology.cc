@@ -292,7 +292,7 @@ int64_t HashTopicsOf(const StreamsTopology& topology, const GroupTopics& topics)
 bool Reads(const Subtopology& subtopology, const std::string& topic) {
   const std::vector<std::string>& sources = subtopology.source_topics;
   const std::vector<TopicInfo>& repartition = subtopology.repartition_source_topics;
-  return std::find(sources.begin(), sources.end(), topic) != sources.end() ||
+  return std::ranges::contains(sources, topic) ||
          std::any_of(repartition.begin(), repartition.end(),
                      [&](const TopicInfo& info) { return info.name == topic; });
 }

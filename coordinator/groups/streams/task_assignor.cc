@@ -189,7 +189,7 @@ class StickyTaskAssignor {
   }
 
   bool HasCopy(const Task& task, size_t process) const {
-    return std::find(task.copies.begin(), task.copies.end(), process) != task.copies.end();
+    return std::ranges::contains(task.copies, process);
   }
 
   // The number of `tags` whose value `process` shares with a process that already has a copy.

@@ -47,7 +47,7 @@ absl::StatusOr<std::vector<NodeIncarnation>> IncarnationsToFence(
     const bool responds = available.contains(node) && image.FindNode(node) != nullptr;
     if (incarnation && !responds) {
       brokers.emplace_back(node, *incarnation);
-    } else if (std::ranges::count(image.fenced(), node, &NodeIncarnation::first) == 0) {
+    } else if (!std::ranges::contains(image.fenced(), node, &NodeIncarnation::first)) {
       return InvalidRequest(absl::StrCat(
           "broker ", node.value(),
           responds ? " is running, so it is not lost" : " is not a member of this cluster"));
@@ -59,7 +59,7 @@ absl::StatusOr<std::vector<NodeIncarnation>> IncarnationsToFence(
 absl::Status CheckOthersSupportRecovery(const MetadataImage& image,
                                         const std::vector<NodeIncarnation>& lost) {
   for (const auto& [node, registered] : image.nodes()) {
-    if (std::ranges::count(lost, node, &NodeIncarnation::first) > 0) continue;
+    if (std::ranges::contains(lost, node, &NodeIncarnation::first)) continue;
     RETURN_IF_ERROR(CheckSupportsLevel(*registered, kRecoveryLevel));
   }
   return absl::OkStatus();
@@ -104,9 +104,8 @@ absl::Status ChooseSuccessor(const MetadataImage& image, const ReplicaView& view
   request.successor = survivors.best;
   if (request.successor != kNoNode) {
     GARAM_CHECK(request.term >= survivors.log.term, "the successor's term would go back");
-    GARAM_CHECK(
-        std::ranges::count(request.brokers, request.successor, &NodeIncarnation::first) == 0,
-        "node {} would fence itself", request.successor.value());
+    GARAM_CHECK(!std::ranges::contains(request.brokers, request.successor, &NodeIncarnation::first),
+                "node {} would fence itself", request.successor.value());
   }
   return absl::OkStatus();
 }
@@ -115,7 +114,7 @@ absl::Status ChooseSuccessor(const MetadataImage& image, const ReplicaView& view
 // running only at times.
 bool MayBeJoining(const MetadataImage& image, const ReplicaView& view, NodeId node) {
   return view.running.contains(node) ||
-         std::ranges::count(image.fenced(), node, &NodeIncarnation::first) > 0;
+         std::ranges::contains(image.fenced(), node, &NodeIncarnation::first);
 }
 
 absl::StatusOr<std::string> PlanOneRecovery(const RecoverPartitions& request, RaftGroupId group,
@@ -203,7 +202,7 @@ absl::StatusOr<std::string> PlanRecoverPartition(const MetadataImage& image,
   std::vector<ReplicaImage> replicas;
   const auto add = [&](NodeId node) {
     const BrokerImage* const broker = image.FindBroker(node);
-    if (broker == nullptr || std::ranges::count(replicas, node, &ReplicaImage::node) > 0) return;
+    if (broker == nullptr || std::ranges::contains(replicas, node, &ReplicaImage::node)) return;
     replicas.push_back({node, broker->incarnation});
   };
   for (const ReplicaImage& replica : partition.replicas) add(replica.node);
@@ -215,7 +214,7 @@ absl::StatusOr<std::string> PlanRecoverPartition(const MetadataImage& image,
     // An assigned broker if possible, and otherwise the one with the fewest replicas.
     const auto rank = [&](const auto& broker) {
       return std::tuple(!available.contains(broker.first),
-                        std::ranges::count(replicas, broker.first, &ReplicaImage::node) == 0,
+                        !std::ranges::contains(replicas, broker.first, &ReplicaImage::node),
                         image.AssignedTo(broker.first).replicas);
     };
     const auto chosen = std::ranges::min_element(image.brokers(), {}, rank);

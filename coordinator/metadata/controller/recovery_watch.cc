@@ -39,7 +39,7 @@ void KeepOutgoing(const MetadataImage& image, const PartitionImage& partition,
   std::vector<ReplicaImage> outgoing = Existing(image, partition.replicas);
   std::erase_if(outgoing, [&](const ReplicaImage& replica) {
     const NodeId node = replica.node;
-    return std::ranges::count(target, node, &ReplicaImage::node) > 0 ||
+    return std::ranges::contains(target, node, &ReplicaImage::node) ||
            !view.available.contains(node) || !CanAppend(view, node, partition.group);
   });
   const size_t factor = FactorToRestore(partition);
@@ -131,7 +131,7 @@ bool MayGetRestoredReplica(const MetadataImage& image, NodeId node) {
     const PartitionImage& partition = PlaceOfShortPartition(image, group).image();
     const std::vector<ReplicaImage>& replicas = partition.destination();
     found = found || (partition.replicas_wanted > replicas.size() &&
-                      std::ranges::count(replicas, node, &ReplicaImage::node) == 0);
+                      !std::ranges::contains(replicas, node, &ReplicaImage::node));
   });
   return found;
 }

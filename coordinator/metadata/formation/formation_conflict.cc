@@ -10,7 +10,7 @@ namespace garam {
 namespace {
 
 bool HasFounderWithId(const FormationProposal& proposal, NodeId node) {
-  return std::ranges::count(proposal.voters, node, &FormationVoter::node) > 0;
+  return std::ranges::contains(proposal.voters, node, &FormationVoter::node);
 }
 
 // Founders ask only each other for a cluster, so they cannot know of a member that joined later.

@@ -40,7 +40,7 @@ std::string PrincipalKeyOf(const Acl& acl) {
 
 // A client's text may contain kEndOfText, and must not be read as more than one field of a key.
 AclCursor AfterText(AclCursor cursor, std::string_view text) {
-  if (!cursor || text.find(kEndOfText) != std::string_view::npos) return {};
+  if (!cursor || text.contains(kEndOfText)) return {};
   return cursor.After(text).After(kEndOfText);
 }
 
@@ -166,7 +166,7 @@ absl::Status CheckAcl(const Acl& acl) {
   RETURN_IF_ERROR(CheckAclText("resource name", acl.resource_name));
   RETURN_IF_ERROR(CheckAclText("principal", acl.principal));
   RETURN_IF_ERROR(CheckAclText("host", acl.host));
-  if (acl.principal.find(':') != std::string::npos) return absl::OkStatus();
+  if (acl.principal.contains(':')) return absl::OkStatus();
   return InvalidRequest(absl::StrCat(
       "Could not parse principal from `", acl.principal,
       "` (no colon is present separating the principal type from the principal name)"));

@@ -50,7 +50,7 @@ absl::Status MetadataImage::Change(const metadata::RecoverPartition& command, Ap
   std::vector<ReplicaImage> replicas = FromProto(command.replicas());
   PartitionRecovery recovery = FromProto(command.recovery());
   if (!AreReplicas(replicas) ||
-      std::ranges::count(replicas, recovery.leader, &ReplicaImage::node) == 0) {
+      !std::ranges::contains(replicas, recovery.leader, &ReplicaImage::node)) {
     return MakeError(Errc::kInvalidReplicaAssignment,
                      "a recovery needs replicas on different brokers, including its leader");
   }

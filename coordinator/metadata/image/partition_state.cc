@@ -7,7 +7,7 @@ namespace garam {
 bool IsBeingReassigned(const PartitionImage& partition) {
   if (partition.target.empty()) return false;
   const auto stays = [&](const ReplicaImage& replica) {
-    return std::ranges::count(partition.target, replica.node, &ReplicaImage::node) > 0;
+    return std::ranges::contains(partition.target, replica.node, &ReplicaImage::node);
   };
   if (partition.replicas_wanted > 0 && std::ranges::all_of(partition.replicas, stays)) return false;
   return !std::ranges::equal(partition.target, partition.replicas, {}, &ReplicaImage::node,

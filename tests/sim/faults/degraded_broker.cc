@@ -148,9 +148,9 @@ void DegradedBroker::CheckResigned() {
   for (const Workload::Target& target : env_.workload.targets()) {
     const PartitionState state = StateKnownTo(third, target);
     if (kind_ < Kind::kSlowDisk || (kind_ == Kind::kSlowDisk && state.replicas.size() > 2)) {
-      require(std::ranges::count(state.isr, victim) == 0, "is in an ISR with a degraded disk");
+      require(!std::ranges::contains(state.isr, victim), "is in an ISR with a degraded disk");
     }
-    require(state.leader != victim || std::ranges::count(state.replicas, third.id()) == 0,
+    require(state.leader != victim || !std::ranges::contains(state.replicas, third.id()),
             "is degraded, but still leads");
   }
 }

@@ -40,7 +40,7 @@ void MajorityLoss::KeepResolvingConflicts() {
     KeepResolvingConflicts();
     const auto needs_operator = [](const SimNode* node) {
       return node->running() && node->restarted_in_second_cluster() &&
-             node->core().cluster_problem().find("two clusters") != std::string::npos;
+             node->core().cluster_problem().contains("two clusters");
     };
     if (std::ranges::none_of(AllNodes(), needs_operator)) return;
     for (SimNode* node : AllNodes()) {

@@ -123,7 +123,7 @@ void MajorityLoss::BeginRecoveryDuringMove() {
   std::vector<NodeId> replicas = NodesOf(topic->Find(target.partition)->replicas);
   Nodes nodes = Shuffled(AllNodes());
   std::ranges::stable_partition(
-      nodes, [&](const SimNode* node) { return std::ranges::count(replicas, node->id()) > 0; });
+      nodes, [&](const SimNode* node) { return std::ranges::contains(replicas, node->id()); });
   SimNode& added = *nodes.back();
   // The first replica survives, and the second is replaced.
   std::ranges::replace(replicas, nodes[1]->id(), added.id());

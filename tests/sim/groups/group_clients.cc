@@ -198,9 +198,8 @@ void GroupClients::Commit(size_t number) {
     Follow(heard, answer.status);
   });
   options_.reach([group = options_.group, commit, done](GroupCoordinator& groups, Term term) {
-    groups.CommitOffsets(group, commit, [done, term](absl::Status status) {
-      done({std::move(status), term});
-    });
+    groups.CommitOffsets(group, commit,
+                         [done, term](absl::Status status) { done({std::move(status), term}); });
   });
 }
 

@@ -175,7 +175,7 @@ std::string TierCheck::Waiting() {
   });
   if (!waiting.empty()) return waiting;
   for (const auto& [key, bytes] : bucket_.objects()) {
-    if (key.find("/identity-") != std::string::npos) continue;
+    if (key.contains("/identity-")) continue;
     if (!GroupOf(key)) return "the object " + key + " has no partition";
   }
   return newest_->deleted_tiered_topics().size() > 0 ? "the metadata lists a deleted topic" : "";

@@ -41,7 +41,7 @@ std::unique_ptr<DiscoveryService> FakeZooKeeper::Connect(Endpoint& node) {
 
 absl::StatusOr<Roster> FakeZooKeeper::Visit(const NodeIdentity& self) {
   if (!reachable_) return absl::UnavailableError("no connection");
-  if (std::ranges::count(registered_, self.node, &ListedNode::node) == 0) {
+  if (!std::ranges::contains(registered_, self.node, &ListedNode::node)) {
     registered_.push_back({self.node, self.control_address});
   }
   sessions_[self.incarnation] = {self, world_.now() + std::chrono::seconds(6)};

@@ -82,7 +82,7 @@ TEST_F(BackgroundClusterTest, ACatchUpIsNoLongerPacedOnceAQuorumNeedsTheFollower
   ASSERT_NO_FATAL_FAILURE(BeginPacedCatchUp());
   cluster_.Kill(in_sync_);
   ASSERT_TRUE(
-      cluster_.RunUntil([this] { return std::ranges::count(cluster_.IsrOf("t"), in_sync_) == 0; }));
+      cluster_.RunUntil([this] { return !std::ranges::contains(cluster_.IsrOf("t"), in_sync_); }));
   EXPECT_TRUE(cluster_.RunUntil(HasCopied(kBacklogBytes), 200));
 }
 

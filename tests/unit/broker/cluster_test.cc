@@ -167,9 +167,8 @@ TEST(ClusterTest, ADeadBrokerThatWasUnregisteredIsForgottenAndComesBackToLearn) 
       [&] { return !cluster.core(NodeId(1)).live_brokers().contains(NodeId(4)); }));
   EXPECT_EQ(cluster.Unregister(NodeId(1), NodeId(4)), absl::OkStatus());
   ASSERT_TRUE(cluster.RunUntil([&] { return AllHave(cluster, {1, 2, 3}, 3); }));
-  ASSERT_TRUE(cluster.RunUntil([&] {
-    return NodesOf(cluster.MetadataMembers().voters) == std::vector<int>{1, 2, 3};
-  }));
+  ASSERT_TRUE(cluster.RunUntil(
+      [&] { return NodesOf(cluster.MetadataMembers().voters) == std::vector<int>{1, 2, 3}; }));
   EXPECT_THAT(cluster.MetadataMembers().learners, IsEmpty());
   EXPECT_EQ(ErrcOf(cluster.Unregister(NodeId(2), NodeId(4))), Errc::kBrokerIdNotRegistered);
   cluster.Start(NodeId(4));  // What it has stored says that it is registered.
@@ -185,9 +184,8 @@ TEST(ClusterTest, ARunningBrokerThatIsUnregisteredHearsOfItAndStaysOutUntilItSta
   ASSERT_TRUE(cluster.RunUntil([&] { return AllHave(cluster, {1, 2, 3, 4}, 4); }));
   EXPECT_EQ(cluster.Unregister(NodeId(1), NodeId(4)), absl::OkStatus());
   ASSERT_TRUE(cluster.RunUntil([&] { return AllHave(cluster, {1, 2, 3, 4}, 3); }));
-  ASSERT_TRUE(cluster.RunUntil([&] {
-    return NodesOf(cluster.MetadataMembers().voters) == std::vector<int>{1, 2, 3};
-  }));
+  ASSERT_TRUE(cluster.RunUntil(
+      [&] { return NodesOf(cluster.MetadataMembers().voters) == std::vector<int>{1, 2, 3}; }));
   EXPECT_TRUE(cluster.RunUntil(
       [&] { return !cluster.core(NodeId(2)).live_brokers().contains(NodeId(4)); }));
   EXPECT_FALSE(cluster.RunUntil([&] { return AllHave(cluster, {1}, 4); }, 10000));
@@ -222,20 +220,16 @@ TEST(ClusterTest, AFounderThatStaysAwayLosesItsVoteAndComesBackToLearn) {
       [&] { return NodesOf(cluster.MetadataMembers().learners) == std::vector<int>{4}; }));
   cluster.Kill(NodeId(3));
   EXPECT_FALSE(cluster.RunUntil(
-      [&] {
-        return NodesOf(cluster.MetadataMembers().voters) == std::vector<int>{1, 2, 4};
-      },
+      [&] { return NodesOf(cluster.MetadataMembers().voters) == std::vector<int>{1, 2, 4}; },
       4000));
-  ASSERT_TRUE(cluster.RunUntil([&] {
-    return NodesOf(cluster.MetadataMembers().voters) == std::vector<int>{1, 2, 4};
-  }));
+  ASSERT_TRUE(cluster.RunUntil(
+      [&] { return NodesOf(cluster.MetadataMembers().voters) == std::vector<int>{1, 2, 4}; }));
   cluster.Start(NodeId(3));
   ASSERT_TRUE(
       cluster.RunUntil([&] { return cluster.core(NodeId(1)).live_brokers().contains(NodeId(3)); }));
   cluster.Kill(NodeId(2));
-  EXPECT_TRUE(cluster.RunUntil([&] {
-    return NodesOf(cluster.MetadataMembers().voters) == std::vector<int>{1, 3, 4};
-  }));
+  EXPECT_TRUE(cluster.RunUntil(
+      [&] { return NodesOf(cluster.MetadataMembers().voters) == std::vector<int>{1, 3, 4}; }));
   EXPECT_TRUE(AllHave(cluster, {1, 3, 4}, 4));
 }
 
@@ -247,9 +241,8 @@ TEST(ClusterTest, ABrokerComesBackToAControllerThatIsNewToIt) {
   ASSERT_TRUE(cluster.RunUntil([&] { return AllHave(cluster, {1, 2, 3}, 3); }));
   cluster.Kill(NodeId(3));
   cluster.Start(NodeId(4));
-  ASSERT_TRUE(cluster.RunUntil([&] {
-    return NodesOf(cluster.MetadataMembers().voters) == std::vector<int>{1, 2, 4};
-  }));
+  ASSERT_TRUE(cluster.RunUntil(
+      [&] { return NodesOf(cluster.MetadataMembers().voters) == std::vector<int>{1, 2, 4}; }));
   for (NodeId controller(1); controller != NodeId(4);) {
     const NodeId asked(controller == NodeId(1) ? 2 : 1);
     cluster.Kill(controller);

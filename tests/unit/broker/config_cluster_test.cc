@@ -107,7 +107,7 @@ TEST(ConfigClusterTest, PowerLossAtEveryPointOfAnAlterationLosesNothingAcknowled
 // Makes the change, and waits until the leader of "t" has it, which may not be who was asked.
 template <class Value>
 void AlterLeader(TestCluster& cluster, const std::string& key, const std::string& value,
-                 Value TopicConfig::*member) {
+                 Value TopicConfig::* member) {
   ASSERT_TRUE(cluster.Alter(Set("t", key, value)).ok());
   ASSERT_TRUE(cluster.RunUntil([&] {
     const auto leader = cluster.PartitionOn(cluster.LeaderOf("t"), "t");

@@ -12,7 +12,7 @@ namespace garam::storage {
 inline FakeFileSystem::FaultPlan NoSpaceUntilASegmentIsDeleted() {
   using Call = FakeFileSystem::Call;
   return [is_full = std::make_shared<bool>(true)](Call call, const std::string& path) {
-    if (path.find("/t-0.") == std::string::npos) return 0;
+    if (!path.contains("/t-0.")) return 0;
     if (call == Call::kRemove && path.ends_with(".log")) *is_full = false;
     const bool is_segment = path.ends_with(".log") || path.ends_with(".incoming");
     return *is_full && is_segment && call == Call::kWrite ? ENOSPC : 0;

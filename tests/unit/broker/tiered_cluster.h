@@ -5,6 +5,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <map>
 #include <string>
 #include <vector>
@@ -52,7 +53,7 @@ class TieredClusterTest : public ::testing::Test {
   }
   void Fail(std::vector<Call> calls, Fault fault = Fault::kFail) {
     bucket_.fault = [calls = std::move(calls), fault](Call call, const std::string&) {
-      return std::ranges::count(calls, call) > 0 ? fault : Fault::kNone;
+      return std::ranges::contains(calls, call) ? fault : Fault::kNone;
     };
   }
   void FailAll() { Fail({Call::kPut, Call::kGet, Call::kList, Call::kDelete}); }
@@ -225,7 +226,7 @@ class TieredClusterTest : public ::testing::Test {
   std::vector<std::string> PartitionKeys() const {
     std::vector<std::string> keys;
     for (const auto& [key, bytes] : bucket_.objects) {
-      if (key.find("/identity-") == std::string::npos) keys.push_back(key);
+      if (!key.contains("/identity-")) keys.push_back(key);
     }
     return keys;
   }

@@ -31,7 +31,9 @@ TEST_F(MemoryBudgetTest, LetsInWhatFits) {
 }
 
 TEST_F(MemoryBudgetTest, GivesBackWhenTheChargeDies) {
-  { const MemoryBudget::Charge charge = budget_.ChargeAnyway(70); }
+  {
+    const MemoryBudget::Charge charge = budget_.ChargeAnyway(70);
+  }
   EXPECT_EQ(budget_.used(), 0U);
 }
 

@@ -74,7 +74,7 @@ class RecoveryOperation : public std::enable_shared_from_this<RecoveryOperation>
     const bool has_leader = view.leader(partition.group).first != kNoNode;
     const auto is_lost = [&](const ReplicaImage& replica) {
       const NodeIncarnation broker(replica.node, replica.incarnation);
-      return image.fenced().contains(broker) || std::ranges::count(fence_.brokers, broker) > 0;
+      return image.fenced().contains(broker) || std::ranges::contains(fence_.brokers, broker);
     };
     if (has_leader && std::ranges::none_of(partition.replicas, is_lost)) return absl::OkStatus();
     auto& planned = response_.partitions.emplace_back();

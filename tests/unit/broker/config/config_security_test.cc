@@ -246,7 +246,7 @@ TEST_F(ConfigSecurityTest, DescribeConfigsMarksEverySecretAsSensitive) {
     for (const ConfigSynonym& synonym : shown.synonyms) {
       const std::string value = synonym.value.value_or("");
       if (!shown.config.sensitive) visible.push_back(value);
-      if (value.find("hunter2") != std::string::npos) ++secrets;
+      if (value.contains("hunter2")) ++secrets;
     }
   }
   EXPECT_EQ(secrets, 6u);

@@ -47,9 +47,8 @@ TEST_F(AuditLogTest, ADenialByAnAclNamesThatAcl) {
 
 TEST_F(AuditLogTest, ANameCannotForgeALine) {
   const std::string name = "x\" from 1.2.3.4\naudit: \x1b[2J\xff" + std::string(100'000, 'x');
-  const std::string log = LogOf([&] {
-    audit_.LoginFailed({"CLIENTS", "10.0.0.1", name}, "cause");
-  });
+  const std::string log =
+      LogOf([&] { audit_.LoginFailed({"CLIENTS", "10.0.0.1", name}, "cause"); });
   EXPECT_THAT(log, HasSubstr(R"(user "x\x22 from 1.2.3.4\naudit: \x1b[2J\xffx)"));
   EXPECT_EQ(std::ranges::count(log, '\n'), 1);
   EXPECT_LT(log.size(), 1000U);

@@ -93,7 +93,7 @@ TEST(MovePlanTest, ANewBrokerGetsItsShareAndNoMore) {
   for (const Placement& move : *moves) {
     const Replicas& had = before[static_cast<size_t>(move.partition)].replicas;
     for (const int32_t each : move.replicas) {
-      if (std::find(had.begin(), had.end(), each) == had.end()) ++copied;
+      if (!std::ranges::contains(had, each)) ++copied;
     }
   }
   EXPECT_EQ(copied, 4u);
@@ -165,7 +165,7 @@ Outcome After(const std::vector<Placement>& before, const MoveGoal& goal) {
   for (const Placement& move : moves.value_or(std::vector<Placement>())) {
     Placement& placement = outcome.placements[static_cast<size_t>(move.partition)];
     for (const int32_t broker : move.replicas) {
-      if (std::ranges::count(placement.replicas, broker) == 0) outcome.copied_bytes += move.bytes;
+      if (!std::ranges::contains(placement.replicas, broker)) outcome.copied_bytes += move.bytes;
     }
     placement = move;
   }
@@ -346,7 +346,7 @@ bool CanEvenOutCountsForFree(const Outcome& outcome) {
   for (const Placement& placement : outcome.placements) {
     if (placement.bytes > 0) continue;
     for (const auto& [to, count] : outcome.replicas) {
-      if (std::ranges::count(placement.replicas, to) > 0) continue;
+      if (std::ranges::contains(placement.replicas, to)) continue;
       for (const int32_t from : placement.replicas) {
         if (outcome.replicas.at(from) - count >= 2) return true;
       }

@@ -119,7 +119,7 @@ bool HoldsPlainly(const SampleScalar* value, Comparison comparison, const Sample
   using enum Comparison;
   if (comparison == kExists) return true;
   if (value == nullptr) return false;
-  if (comparison == kContains) return value->text.find(operand.text) != std::string::npos;
+  if (comparison == kContains) return value->text.contains(operand.text);
   const bool is_string = value->json.starts_with('"');
   const bool are_numbers = value->number && operand.number;
   if (comparison == kEqual || comparison == kNotEqual) {

@@ -143,7 +143,7 @@ class FakeNetwork final : public Network {
         next_reauthentication_ = network_.now + std::chrono::seconds(1);
       if (response.mechanisms.empty() || is_too_soon) {
         response.error_code = kafka::ErrorCode::kIllegalSaslState;
-      } else if (std::ranges::count(response.mechanisms, wanted) == 0) {
+      } else if (!std::ranges::contains(response.mechanisms, wanted)) {
         response.error_code = kafka::ErrorCode::kUnsupportedSaslMechanism;
       }
       return Reply(request, response);

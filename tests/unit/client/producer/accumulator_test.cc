@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 
+#include <algorithm>
 #include <random>
 
 #include "client/core/errors.h"
@@ -490,8 +491,7 @@ struct ModelPartition {
   ErrorCode Append(const QueuedBatch& batch) {
     const std::pair<int32_t, size_t> range{batch.stamp.sequence, batch.records.count()};
     if (batch.stamp.epoch < epoch) return ErrorCode::kInvalidProducerEpoch;
-    if (batch.stamp.epoch == epoch && std::ranges::count(recent, range) > 0)
-      return ErrorCode::kNone;
+    if (batch.stamp.epoch == epoch && std::ranges::contains(recent, range)) return ErrorCode::kNone;
     const size_t next = batch.stamp.epoch > epoch
                             ? 0
                             : static_cast<size_t>(recent.back().first) + recent.back().second;

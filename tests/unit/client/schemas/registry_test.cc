@@ -181,7 +181,7 @@ TEST(RegistrySettings, RejectsWhatItWouldOtherwiseIgnoreAndQuotesNoSecret) {
     const absl::Status status = RegistrySettingsOf(properties).status();
     EXPECT_THAT(status, FailsWith(Errc::kInvalidConfig)) << reason;
     EXPECT_THAT(std::string(status.message()), HasSubstr(reason));
-    if (reason.find("client.secret") != std::string::npos) continue;
+    if (reason.contains("client.secret")) continue;
     EXPECT_THAT(std::string(status.message()), testing::Not(HasSubstr("secret")));
   }
 }

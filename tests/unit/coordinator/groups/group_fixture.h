@@ -68,9 +68,7 @@ class GroupTest : public ::testing::Test {
           waiting_.push_back({std::move(records), std::move(done)});
         },
         [this] { return topics_.Now(); },
-        [this](GroupCoordinator::StatusDone done) {
-          waiting_.push_back({{}, std::move(done)});
-        },
+        [this](GroupCoordinator::StatusDone done) { waiting_.push_back({{}, std::move(done)}); },
         [this](const std::string& group) {
           const auto own = times_.find(group);
           return own == times_.end() ? ConsumerTimes(limits_.consumers) : own->second;

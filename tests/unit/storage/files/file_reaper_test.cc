@@ -206,7 +206,7 @@ TEST_F(FileReaperTest, OnlyAFileThatNothingElseRefersToIsTruncated) {
   EXPECT_EQ(*unused->Size(), kPiece);
   open = nullptr;
   RunFor(1010);
-  struct stat observed {};
+  struct stat observed{};
   ASSERT_EQ(::fstat(observer, &observed), 0);
   EXPECT_EQ(observed.st_size, kPiece);
   ::close(observer);

@@ -62,7 +62,7 @@ class AppendJournalTest : public LogFixture {
   // Makes `call` fail for the files whose paths contain `part`.
   void FailFiles(const std::string& part, Call call, int error) {
     fs_.SetFaults([=](Call made, const std::string& path) {
-      return made == call && path.find(part) != std::string::npos ? error : 0;
+      return made == call && path.contains(part) ? error : 0;
     });
   }
   bool IsSegmentSynced() { return !fs_.HasUnsynced(SegmentPaths().back()); }

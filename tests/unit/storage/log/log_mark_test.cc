@@ -1,4 +1,5 @@
 // A log whose durable mark RocksDB refuses to store.
+#include <algorithm>
 #include <cerrno>
 
 #include "tests/unit/storage/log/log_fixture.h"
@@ -18,7 +19,7 @@ class RefusedMarkTest : public LogFixture {
     clock_.Advance(MarkWriter::kInterval);
     kv_.SetFaults([this](const KvBatch& batch, bool sync) {
       const std::string key = GroupKey('m', log_->identity().group);
-      if (sync || std::ranges::count(batch.changes(), key, &KvBatch::Change::key) == 0) return 0;
+      if (sync || !std::ranges::contains(batch.changes(), key, &KvBatch::Change::key)) return 0;
       refused_.push_back(batch);
       return ENOSPC;
     });

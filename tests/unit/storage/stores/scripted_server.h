@@ -127,7 +127,7 @@ class ScriptedServer {
     if (context_) stream.StartTls(context_, "");
     if (context_ && !stream.FinishHandshake(Late()).ok()) return;
     for (std::string input; true; input.clear()) {
-      while (input.find("\r\n\r\n") == std::string::npos) {
+      while (!input.contains("\r\n\r\n")) {
         if (!ReadMore(stream, input)) return;
       }
       const ScriptedReply reply = NextReply();

@@ -27,7 +27,7 @@ MATCHER_P(IsUnavailableBecause, text, "") {
   const absl::Status& status = StatusIn(arg);
   *result_listener << "the status is " << status;
   return absl::IsUnavailable(status) && ErrcOf(status) == Errc::kStorage &&
-         std::string(status.message()).find(text) != std::string::npos;
+         std::string(status.message()).contains(text);
 }
 
 MATCHER(IsMissingObject, "") {

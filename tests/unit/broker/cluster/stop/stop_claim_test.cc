@@ -83,7 +83,7 @@ class ClaimingNodes {
 
   bool CanStop(size_t id, const std::array<bool, kNodes>& down) const {
     return std::ranges::none_of(partitions_, [&](const std::array<size_t, 3>& replicas) {
-      return std::ranges::count(replicas, id) > 0 &&
+      return std::ranges::contains(replicas, id) &&
              std::ranges::any_of(replicas, [&](size_t peer) { return peer != id && down[peer]; });
     });
   }

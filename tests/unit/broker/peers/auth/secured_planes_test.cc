@@ -94,7 +94,7 @@ class SecuredNode {
     });
   }
   ::testing::AssertionResult Reports(const std::string& cause) {
-    return core.WaitUntil([&] { return refusals_.find(cause) != std::string::npos; });
+    return core.WaitUntil([&] { return refusals_.contains(cause); });
   }
   bool HasOpenedAStream() {
     return core.Look<bool>([&] { return !core.control_open.empty() || !core.stream_open.empty(); });

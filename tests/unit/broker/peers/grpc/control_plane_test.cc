@@ -388,9 +388,8 @@ TEST(ControlPlaneTest, PiecesOfLogsTravelWhole) {
       two.core.WaitUntil([&] { return two.core.copies_asked == std::vector<CopyRequest>{asked}; }));
 
   two.core.Set([&] { two.core.copy_answer = MakeError(Errc::kNotLeader, "not here"); });
-  const auto refused = Await<absl::StatusOr<CopyReply>>([&](auto done) {
-    one.plane->CopyLog(NodeId(2), {RaftGroupId(5), {}}, std::move(done));
-  });
+  const auto refused = Await<absl::StatusOr<CopyReply>>(
+      [&](auto done) { one.plane->CopyLog(NodeId(2), {RaftGroupId(5), {}}, std::move(done)); });
   EXPECT_EQ(ErrcOf(refused.status()), Errc::kNotLeader);
 }
 

@@ -120,8 +120,7 @@ TEST(FrameBufferTest, TheChunkGrowsUnderABurstAndShrinksAfterIt) {
   std::string burst;
   for (uint64_t i = 0; i < 200; ++i) burst += Frame(i, 30'000);
   size_t largest = 0;
-  Feed(
-      buffer, burst, [] { return SIZE_MAX; }, &largest);
+  Feed(buffer, burst, [] { return SIZE_MAX; }, &largest);
   EXPECT_GT(largest, FrameBuffer::kChunkBytesMax / 2);
   for (uint64_t i = 0; i < 10; ++i) Feed(buffer, Frame(i, 10), [] { return SIZE_MAX; });
   EXPECT_LE(buffer.Prepare().size, FrameBuffer::kChunkBytesMin);

@@ -34,18 +34,16 @@ class ShareBackendClusterTest : public ::testing::Test {
 };
 
 TEST_F(ShareBackendClusterTest, NoGroupExistsWithoutTheOffsetsTopic) {
-  const auto state = Await<absl::StatusOr<ShareState>>([&](auto done) {
-    backend(2).Load({"workers"}, {Term(1), 1}, 0, std::move(done));
-  });
+  const auto state = Await<absl::StatusOr<ShareState>>(
+      [&](auto done) { backend(2).Load({"workers"}, {Term(1), 1}, 0, std::move(done)); });
   EXPECT_THAT(state, FailsWith(Errc::kGroupNotFound));
 }
 
 TEST_F(ShareBackendClusterTest, AGroupIsNotReportedMissingFromMetadataThatMayBeStale) {
   cluster_.Kill(NodeId(1));
   cluster_.Kill(NodeId(3));
-  const auto state = Await<absl::StatusOr<ShareState>>([&](auto done) {
-    backend(2).Load({"workers"}, {Term(1), 1}, 0, std::move(done));
-  });
+  const auto state = Await<absl::StatusOr<ShareState>>(
+      [&](auto done) { backend(2).Load({"workers"}, {Term(1), 1}, 0, std::move(done)); });
   EXPECT_THAT(state, FailsWith(Errc::kTimedOut));
 }
 
@@ -130,9 +128,8 @@ TEST_F(ShareBackendClusterTest, MalformedAndUnexpectedMessagesFromAPeerAreHarmle
        {ShareMessage{false, 0, 1, "\xff"}, ShareMessage{true, 99, 1, "\xff"}}) {
     cluster_.core(NodeId(1)).events().OnShareMessage(NodeId(2), 0, message);
   }
-  const auto ends = Await<std::vector<absl::StatusOr<ShareBackend::LogEnd>>>([&](auto done) {
-    backend(2).FindEndOffsets({{"jobs", 0}}, 0, std::move(done));
-  });
+  const auto ends = Await<std::vector<absl::StatusOr<ShareBackend::LogEnd>>>(
+      [&](auto done) { backend(2).FindEndOffsets({{"jobs", 0}}, 0, std::move(done)); });
   EXPECT_EQ(ends.at(0).value().offset, Offset(0));
 }
 

@@ -46,9 +46,7 @@ class GroupFixture : public HandlerFixture {
     limits.consumers.assignment_interval = Duration(0);
     return {limits,
             random_,
-            [this] {
-              return Moment{clock_.Mono(), clock_.WallMs()};
-            },
+            [this] { return Moment{clock_.Mono(), clock_.WallMs()}; },
             [this](std::vector<GroupRecord> records, GroupCoordinator::StatusDone done) {
               away_.Post([this, records = std::move(records), done = std::move(done)]() mutable {
                 for (const GroupRecord& record : records) {

@@ -302,10 +302,8 @@ void AddSecuritySamples(ApiSampleList& list) {
   });
   list.Add<GARAM_MESSAGES(DescribeUserScramCredentials)>(
       kClusterDenied, [](auto& m, const SampleInput&) { m.users = std::nullopt; });
-  list.Add<GARAM_MESSAGES(AlterUserScramCredentials)>(kClusterDenied,
-                                                      [](auto& m, const SampleInput&) {
-                                                        m.deletions.push_back({"bob", 1});
-                                                      });
+  list.Add<GARAM_MESSAGES(AlterUserScramCredentials)>(
+      kClusterDenied, [](auto& m, const SampleInput&) { m.deletions.push_back({"bob", 1}); });
   list.Add<GARAM_MESSAGES(DescribeAccess)>(kClusterDenied, [](auto& m, const SampleInput& in) {
     m.operation = static_cast<int8_t>(AclOperation::kRead);
     m.resource_type = static_cast<int8_t>(AclResourceType::kTopic);

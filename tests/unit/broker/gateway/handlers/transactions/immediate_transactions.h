@@ -16,10 +16,7 @@ inline TransactionCoordinator::Env ImmediateTransactions(const Clock* clock, Exe
                                                          TransactionCoordinator* coordinator) {
   return {
       .limits = {},
-      .now =
-          [clock] {
-            return Moment{clock->Mono(), clock->WallMs()};
-          },
+      .now = [clock] { return Moment{clock->Mono(), clock->WallMs()}; },
       .append =
           [shard, coordinator](const std::vector<KeyedRecord>& records,
                                TransactionCoordinator::StatusDone done) {
