@@ -99,6 +99,8 @@ FrameFound PeekFrame(std::string_view buffer, bool last, Frame* frame) {
 
 bool FrameChecksOut(const Frame& frame) {
   if (!frame.batch) {
+    // Readers would parse the payload of this kind as a record batch, without checking its size.
+    if (frame.kind == static_cast<uint8_t>(EntryKind::kBatch)) return false;
     return static_cast<uint8_t>(frame.at[21]) == kFrameFormat &&
            LoadBigEndian<uint32_t>(frame.at + kCrcAt) == PrivateCrc(frame.view());
   }

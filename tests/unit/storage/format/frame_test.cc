@@ -40,6 +40,14 @@ TEST(FrameTest, EveryFlippedBitOfAPrivateFrameIsNoticed) {
   }
 }
 
+TEST(FrameTest, APrivateFrameOfTheKindOfABatchIsInvalidDespiteItsChecksum) {
+  const Bytes bytes = EncodePrivateFrame(static_cast<uint8_t>(EntryKind::kBatch), Offset(77),
+                                         Term(5), LogIndex(9), "payload");
+  Frame frame;
+  ASSERT_EQ(PeekFrame(bytes.view(), true, &frame), FrameFound::kFrame);
+  EXPECT_FALSE(FrameChecksOut(frame));
+}
+
 TEST(FrameTest, HeaderAndFooterComeBackAsTheyWent) {
   const SegmentHeader header{RaftGroupId(~uint64_t{0}), LogIndex(3), Offset(4), Term(2)};
   const Bytes header_bytes = EncodeHeader(header);
