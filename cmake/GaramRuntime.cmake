@@ -10,6 +10,8 @@ foreach(name libgcc_s.so.1 libstdc++.so.6)
     set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${original})
     execute_process(COMMAND ${CMAKE_STRIP} --strip-unneeded -o ${GARAM_RUNTIME_DIR}.new ${original}
                     COMMAND_ERROR_IS_FATAL ANY)
+    # A compiler's own search path would lead out of the directory into which the tarball is extracted.
+    file(RPATH_REMOVE FILE ${GARAM_RUNTIME_DIR}.new)
     file(RENAME ${GARAM_RUNTIME_DIR}.new ${GARAM_RUNTIME_DIR}/${name})  # A running broker keeps the old file.
   endblock()
 endforeach()

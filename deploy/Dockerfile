@@ -3,7 +3,7 @@
 # compiles the package in a container first. `./dev image` compiles it on this machine instead.
 ARG PACKAGE=compiled
 
-FROM mambaorg/micromamba:2 AS toolchain
+FROM mambaorg/micromamba:2.9.0 AS toolchain
 USER root
 COPY deploy/install_toolchain.sh /
 RUN /install_toolchain.sh /opt/toolchain

@@ -25,7 +25,7 @@ ROOT = pathlib.Path(__file__).resolve().parent.parent
 sys.path.insert(1, str(ROOT))
 
 import local_security
-from tools.cluster import properties, readiness, wire
+from tools.cluster import pidfd, properties, readiness, wire
 from tools.cluster.broker import STOP_SECONDS, BrokerProcess, address_settings, voter_list
 from tools.cluster.ports import HOST, can_serve_pages, why_taken
 
@@ -56,7 +56,7 @@ class Broker(BrokerProcess):
         """A pidfd of the running broker, or None. A pid that went to a stranger is not ours."""
         try:
             pid = int(self.pid_file.read_text())
-            handle = os.pidfd_open(pid)
+            handle = pidfd.of_process(pid)
         except (OSError, ValueError):
             return None
         # Read after the pidfd is open: from here on the pid cannot change hands unnoticed.
@@ -216,14 +216,14 @@ def stop(brokers, patience=STOP_SECONDS):
         handle = broker.running()
         if handle is not None:
             handles[handle] = broker
-            signal.pidfd_send_signal(handle, signal.SIGTERM)
+            pidfd.send_signal(handle, signal.SIGTERM)
     stopped, killed = [], []
     deadline = time.monotonic() + patience
     while handles:
         ended = select.select(list(handles), [], [], max(0.0, deadline - time.monotonic()))[0]
         if not ended:
             for handle, broker in handles.items():
-                signal.pidfd_send_signal(handle, signal.SIGKILL)
+                pidfd.send_signal(handle, signal.SIGKILL)
                 killed.append(broker.node)
             deadline = time.monotonic() + patience
         for handle in ended:

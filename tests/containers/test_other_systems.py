@@ -8,6 +8,7 @@ import pytest
 
 import clone
 import debian
+from support import cache
 from support.paths import ROOT
 
 pytestmark = pytest.mark.long
@@ -42,6 +43,16 @@ def test_debian_13_installs_the_package_and_builds_a_clone(package: pathlib.Path
     assert "warning" not in (tmp_path / "build.log").read_text()
 
 
+def gcc_for_arm64() -> pathlib.Path:
+    """The directory with the headers and libraries of GCC for arm64. Its programs are not run."""
+    package = "gxx_impl_linux-aarch64=16"
+    prefix = cache.filled(cache.ROOT / package.replace("=", "-"), lambda directory: subprocess.run(
+        ["micromamba", "create", "--quiet", "--yes", "--override-channels", "--channel", "conda-forge",
+         "--platform", "linux-aarch64", "--prefix", directory / "gcc", package], check=True))
+    (libgcc,) = prefix.glob("gcc/lib/gcc/*/*/libgcc.a")
+    return libgcc.parent
+
+
 @pytest.mark.skipif(platform.machine() != "x86_64", reason="the cross compiler runs on x86-64")
 def test_arm64_cross_builds_and_runs_emulated(tmp_path: pathlib.Path) -> None:
     listed = subprocess.run([ROOT / "dev", "packages"], capture_output=True, text=True, check=True).stdout.split()
@@ -49,10 +60,10 @@ def test_arm64_cross_builds_and_runs_emulated(tmp_path: pathlib.Path) -> None:
     listed = ["libboost1.81-dev" if name.startswith("libboost") else name for name in listed]
     packages = [f"{name}:arm64" if name.endswith("-dev") else name for name in listed]
     commands = f"""
-        apt-get install --yes --no-install-recommends g++-aarch64-linux-gnu iproute2 qemu-user {' '.join(packages)}
+        apt-get install --yes --no-install-recommends binutils-aarch64-linux-gnu iproute2 qemu-user {' '.join(packages)}
         PKG_CONFIG_LIBDIR=/usr/lib/aarch64-linux-gnu/pkgconfig cmake --preset release -D CMAKE_SYSTEM_NAME=Linux \\
           -D CMAKE_SYSTEM_PROCESSOR=aarch64 -D CMAKE_C_COMPILER_TARGET=aarch64-linux-gnu \\
-          -D CMAKE_CXX_COMPILER_TARGET=aarch64-linux-gnu
+          -D CMAKE_CXX_COMPILER_TARGET=aarch64-linux-gnu -D GARAM_GCC_DIRECTORY={gcc_for_arm64()}
         ninja -C build/release -j "$(nproc)" garamd garam
         printf '#!/bin/sh\\nexec qemu-aarch64 {ROOT}/build/release/broker/app/garamd "$@"\\n' >/tmp/garamd
         chmod +x /tmp/garamd

@@ -1,5 +1,6 @@
 """The Debian package, in a fresh system with its own systemd."""
 import pathlib
+import re
 import subprocess
 import typing
 
@@ -90,7 +91,16 @@ def test_the_tarball_runs_without_other_packages(bare_engine: Engine, package: p
         ldd bin/garam bin/garamd | grep '=> /lib' | cut -d ' ' -f 1 | sort --unique"""
     printed = bare_engine.docker("run", "--rm", "--user", "nobody", "--volume", f"{tarball}:/{tarball.name}", BASE,
                                  "bash", "-e", "-c", commands)
-    assert printed.split() == ["pears", "libc.so.6", "libm.so.6"]
+    assert printed.split() == ["pears", "libc.so.6", "libdl.so.2", "libm.so.6"]
+
+
+def test_the_tarball_looks_for_no_library_in_the_directories_around_it(
+        package: pathlib.Path, tmp_path: pathlib.Path) -> None:
+    (tarball,) = package.parent.glob("garam-*.tar.gz")
+    subprocess.run(["tar", "--extract", "--strip-components=1", "--file", tarball, "--directory", tmp_path], check=True)
+    files = [tmp_path / "bin/garam", tmp_path / "bin/garamd", *tmp_path.glob("lib/**/*.so*")]
+    sections = subprocess.run(["readelf", "--dynamic", *files], capture_output=True, text=True, check=True).stdout
+    assert set(re.findall(r"Library (?:rpath|runpath): \[(.*)\]", sections)) == {"$ORIGIN/../lib/garam"}
 
 
 def test_the_package_and_the_tarball_have_the_dashboards_and_alerts(

@@ -3,6 +3,7 @@
   ports       reserves ports
   properties  reads and writes properties files
   broker      the files and the process of one broker
+  pidfd       waits for and signals a process by a descriptor
   readiness   waits until brokers form a cluster
   wire        sends Kafka requests
 

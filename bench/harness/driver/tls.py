@@ -22,7 +22,7 @@ def _new_certificate(directory: pathlib.Path, name: str, *options: str) -> None:
 def set_up(directory: pathlib.Path) -> dict[str, object]:
     """Writes the certificates and the clients' properties to `directory`, and returns the brokers' settings."""
     directory.mkdir(parents=True, exist_ok=True)
-    _new_certificate(directory, "ca")
+    _new_certificate(directory, "ca", "-addext", "keyUsage=critical,keyCertSign")
     _new_certificate(directory, "broker", "-CA", "ca.crt", "-CAkey", "ca.key",
                      "-addext", "basicConstraints=CA:FALSE", "-addext", "subjectAltName=IP:127.0.0.1")
     store = directory / "broker.pem"

@@ -1,5 +1,6 @@
 """The labs of Kafka courses, step by step as their readers take them: programs on kafka-python in
 terminals, Kafka's own commands beside them (clients/labs/)."""
+import pathlib
 import re
 import signal
 
@@ -9,6 +10,7 @@ from support import client_programs, kafka_tools
 from support.cluster import eventually
 from support.labs import DEAD, EVENT, Terminal
 
+OLDER_PYTHON = pathlib.Path("/usr/bin/python3.11")
 WAIT = 90
 
 
@@ -18,7 +20,9 @@ def kafka_python(request, monkeypatch):
     if request.param:
         monkeypatch.setenv("PYTHONPATH", str(client_programs.kafka_python(request.param)))
     if request.param in ("2.0.2", "1.4.7"):  # Python 3.12 and later cannot import these.
-        monkeypatch.setattr("support.labs.PYTHON", "/usr/bin/python3")
+        if not OLDER_PYTHON.exists():
+            pytest.skip(f"this release of kafka-python needs {OLDER_PYTHON}, as on Debian 12")
+        monkeypatch.setattr("support.labs.PYTHON", OLDER_PYTHON)
     return request.param
 
 

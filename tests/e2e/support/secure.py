@@ -73,7 +73,7 @@ class Authority:
         self.directory.mkdir(parents=True)
         self.key, self.certificate = self.directory / "ca.key", self.directory / "ca.crt"
         openssl("req", "-x509", *self.NEW_KEY, "-keyout", self.key, "-out", self.certificate, "-days", 365,
-                "-subj", f"/CN={self.directory.name}")
+                "-subj", f"/CN={self.directory.name}", "-addext", "keyUsage=critical,keyCertSign,cRLSign")
 
     def issue(self, name, subject=None, names=(), days=90):
         """Replaces the files of an earlier certificate of that name. `names` are like "DNS:localhost"."""

@@ -9,6 +9,7 @@ from collections.abc import Callable
 
 from operations.events import History
 from support.cluster import PATIENCE
+from tools.cluster import pidfd
 
 API_TIMEOUT_MS = 4000  # Many commands run while brokers are down, and would wait for 20 s or more.
 ROUND_SECONDS = 0.3
@@ -65,7 +66,7 @@ class Commands:
     @staticmethod
     def _wait(process: subprocess.Popen[bytes], seconds: float, meanwhile: Callable[[], object]) -> int | None:
         deadline, pause = time.monotonic() + seconds * PATIENCE, ROUND_SECONDS
-        exited = os.pidfd_open(process.pid)
+        exited = pidfd.of_process(process.pid)
         try:
             while not select.select([exited], [], [], pause)[0] and time.monotonic() < deadline:
                 meanwhile()
