@@ -161,12 +161,13 @@ func (c *console) messages(ctx context.Context) error {
 }
 
 func (c *console) groupPages() {
-	call("groups", func(ctx context.Context) error {
-		listed, err := c.admin.ListGroups(ctx)
-		if err != nil {
-			return err
-		}
-		described, err := c.admin.DescribeGroups(ctx, listed.Groups()...)
+	// Each of these calls lists the groups of its protocol, and describes them.
+	call("classic groups", func(ctx context.Context) error {
+		described, err := c.admin.DescribeGroups(ctx)
+		return first(err, described.Error())
+	})
+	call("consumer groups", func(ctx context.Context) error {
+		described, err := c.admin.DescribeConsumerGroups(ctx)
 		return first(err, described.Error())
 	})
 	call("lags", func(ctx context.Context) error {
