@@ -24,11 +24,11 @@ std::string JavaText(Real number) {
                     is_plain ? std::chars_format::fixed : std::chars_format::scientific)
           .ptr;
   std::string digits(text, end);
-  if (is_plain) return !digits.contains('.') ? digits + ".0" : digits;
+  if (is_plain) return digits.contains('.') ? digits : digits + ".0";
   const size_t at = digits.find('e');
   const std::string mantissa = digits.substr(0, at);
-  const int exponent = std::atoi(digits.c_str() + at + 1);
-  return fmt::format("{}{}E{}", mantissa, !mantissa.contains('.') ? ".0" : "", exponent);
+  const int exponent = std::stoi(digits.substr(at + 1));
+  return fmt::format("{}{}E{}", mantissa, mantissa.contains('.') ? "" : ".0", exponent);
 }
 
 }  // namespace garam::cli

@@ -264,8 +264,7 @@ void SystemNetwork::Pause(std::chrono::milliseconds duration) {
 }
 
 std::string Endpoint::ToString() const {
-  return !host.contains(':') ? fmt::format("{}:{}", host, port)
-                             : fmt::format("[{}]:{}", host, port);
+  return host.contains(':') ? fmt::format("[{}]:{}", host, port) : fmt::format("{}:{}", host, port);
 }
 
 Network& TcpNetwork() {

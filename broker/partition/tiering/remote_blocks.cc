@@ -65,7 +65,7 @@ void RemoteBlocks::Load(Offset offset, MonoTime wanted_until, Done done) {
     for (auto at = entries_.upper_bound(offset); at != entries_.end() && at->first <= block.end;) {
       if (at->second.block == nullptr) {
         at->second.waiters.emplace_back(
-            [this, offset, wanted_until, done = std::move(done)](auto) mutable {
+            [this, offset, wanted_until, done = std::move(done)](const auto&) mutable {
               Load(offset, wanted_until, std::move(done));
             });
         return;

@@ -101,7 +101,7 @@ TEST_F(MajorityLossTest, TheSurvivorServesReadsAndRejectsWrites) {
     BatchBuilder builder;
     builder.records = {TestRecord{"rejected"}};
     cluster_.PartitionOn(kOne, "t")->Produce(builder.Build(), acks, MonoTime::max(),
-                                             [&](auto result) { status = result.status(); });
+                                             [&](const auto& result) { status = result.status(); });
     EXPECT_THAT(status, FailsWith(Errc::kNotEnoughReplicas));
     EXPECT_THAT(std::string(status.message()), HasSubstr("brokers 2 and 3 are down"));
   }

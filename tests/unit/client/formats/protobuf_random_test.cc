@@ -72,7 +72,7 @@ class RandomProtobuf {
     using Field = pb::FieldDescriptor;
     using R = pb::Reflection;
     const R& reflection = *message.GetReflection();
-    const auto put = [&](auto set, auto add, auto value) {
+    const auto put = [&](auto set, auto add, const auto& value) {
       (reflection.*(field.is_repeated() ? add : set))(&message, &field, value);
     };
     const auto bits = static_cast<int64_t>(random_());

@@ -116,16 +116,18 @@ class GroupRun {
 
   GroupCoordinator::Env EnvWith(MemoryBudget* memory) {
     using Done = GroupCoordinator::StatusDone;
-    return {.limits = limits_,
-            .random = host_.random(),
-            .now = [this] { return host_.now(); },
-            .append = [this](auto records, Done done) { host_.Append(records, std::move(done)); },
-            .topics = [this] { return topics_.Now(); },
-            .drain = [this](Done done) { host_.Drain(std::move(done)); },
-            .memory = memory,
-            .append_pending =
-                [this](auto records, const ProducerIdentity& producer, const TransactionPermit&,
-                       Done done) { host_.Append(records, std::move(done), producer.id); }};
+    return {
+        .limits = limits_,
+        .random = host_.random(),
+        .now = [this] { return host_.now(); },
+        .append = [this](auto records,
+                         Done done) { host_.Append(std::move(records), std::move(done)); },
+        .topics = [this] { return topics_.Now(); },
+        .drain = [this](Done done) { host_.Drain(std::move(done)); },
+        .memory = memory,
+        .append_pending =
+            [this](auto records, const ProducerIdentity& producer, const TransactionPermit&,
+                   Done done) { host_.Append(std::move(records), std::move(done), producer.id); }};
   }
 
   static std::set<std::string> Listed(const GroupCoordinator& coordinator) {

@@ -92,7 +92,8 @@ TEST_F(PendingOffsetsTest, PreventDeletionAndExpirationOfTheirGroup) {
   EXPECT_EQ(CommitInTransaction(7, 1), std::nullopt);
   EXPECT_EQ(Delete(), Errc::kGroupNotEmpty);
   std::optional<absl::StatusOr<std::vector<absl::Status>>> deleted;
-  coordinator_->DeleteOffsets("g", {{"t", 0}}, [&](auto statuses) { deleted = statuses; });
+  coordinator_->DeleteOffsets("g", {{"t", 0}},
+                              [&](auto statuses) { deleted = std::move(statuses); });
   Commit();
   EXPECT_EQ(ErrcOf((**deleted)[0]), Errc::kGroupSubscribed);
   Pass(std::chrono::hours(24 * 30));

@@ -30,20 +30,20 @@ T Must(absl::StatusOr<T> result) {
 
 // Matches a result with the status code `code`, whose message contains all `parts`.
 template <class... Parts>
-auto HasError(absl::StatusCode code, Parts... parts) {
+auto HasError(absl::StatusCode code, const Parts&... parts) {
   return ::testing::ResultOf(
       [](const auto& result) { return StatusIn(result).ToString(); },
       ::testing::AllOf(::testing::StartsWith(absl::StatusCodeToString(code)), HasSubstr(parts)...));
 }
 
 template <class... Parts>
-auto IsInvalid(Parts... parts) {
+auto IsInvalid(const Parts&... parts) {
   return ::testing::AllOf(FailsWith(Errc::kInvalidConfig),
                           HasError(MakeError(Errc::kInvalidConfig, "").code(), parts...));
 }
 
 template <class... Parts>
-auto IsRefused(Parts... parts) {
+auto IsRefused(const Parts&... parts) {
   return HasError(absl::StatusCode::kUnauthenticated, parts...);
 }
 

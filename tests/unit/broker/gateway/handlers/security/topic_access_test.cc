@@ -156,7 +156,7 @@ TEST_F(TopicAccessTest, AnUnknownIdIsNotADenial) {
 // CVE-2018-1288.
 TEST_F(TopicAccessTest, AFetchAsAReplicaNeedsClusterActionAndReadsOnlyCommittedRecords) {
   partition_->commits_at_once = false;
-  partition_->Produce(BatchBuilder{}.Build(), Acks::kAll, MonoTime(), [](auto) {});
+  partition_->Produce(BatchBuilder{}.Build(), Acks::kAll, MonoTime(), [](const auto&) {});
   Grant(AclOperation::kRead, kTopic);
   kafka::FetchRequest message = FetchFrom(0);
   message.replica_id = 2;
