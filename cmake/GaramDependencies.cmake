@@ -1,5 +1,9 @@
 # The libraries come from Debian packages; docs/dependencies.md says why each is here.
 find_package(Python3 3.15 REQUIRED COMPONENTS Interpreter)
+# A CMake from conda-forge has libraries of its own beside it, which gRPC's package would find.
+if(NOT CMAKE_ROOT MATCHES "^/usr/")
+  cmake_path(SET CMAKE_IGNORE_PREFIX_PATH NORMALIZE ${CMAKE_ROOT}/../..)
+endif()
 find_package(Threads REQUIRED)
 find_package(absl REQUIRED)
 find_package(Protobuf REQUIRED)
