@@ -27,11 +27,14 @@ class Engine:
         self.namespace = self.run_directory.name
         self.log = self.run_directory / "log"
         self.process: subprocess.Popen | None = None
+        # With all of /usr/bin first, ./dev image would find Debian's older build tools.
+        (self.run_directory / "bin").mkdir()
+        (self.run_directory / "bin" / "docker").symlink_to("/usr/bin/docker")
 
     def environment(self) -> dict[str, str]:
         """The environment for this engine's clients. Debian's client comes first: it can build without plugins."""
         return {**os.environ, "DOCKER_HOST": f"unix://{self.run_directory}/socket", "DOCKER_BUILDKIT": "1",
-                "PATH": f"/usr/bin:{os.environ['PATH']}"}
+                "PATH": f"{self.run_directory}/bin:{os.environ['PATH']}"}
 
     def inside(self, *words: object) -> list[str]:
         """Wraps a command so that it runs in the engine's network namespace."""
