@@ -34,8 +34,8 @@ else()
   add_compile_options("SHELL:-Xclang -fno-pch-timestamp")  # For ccache.
   # Later versions of Clang give some of Abseil's templates other names than Debian's libraries have.
   add_compile_options(-fclang-abi-compat=17)
-  add_compile_options(-Wno-cpp)  # Debian 12's Abseil includes <ciso646>, which has a #warning.
 endif()
+add_compile_options(-Wno-cpp)  # Debian 12's Abseil includes <ciso646>, which has a #warning.
 if(GARAM_ASAN)
   add_compile_options(-fsanitize=address,undefined -fno-sanitize-recover=all)
   add_link_options(-fsanitize=address,undefined)
