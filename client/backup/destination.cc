@@ -258,8 +258,8 @@ absl::Status Destination::UpdateConfigs(const Topic& topic) {
                               value.value_or(""), topic.name));
       continue;
     }
-    const absl::Status status =
-        together.ok() ? together : AlterTopic(client_, topic, {{key, value}});
+    absl::Status status = together;
+    if (!status.ok()) status = AlterTopic(client_, topic, {{key, value}});
     if (status.ok()) {
       current.own.erase(key);
       if (value) current.own[key] = *value;
