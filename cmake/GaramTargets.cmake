@@ -162,8 +162,6 @@ function(garam_mutated name)
   target_compile_definitions(${name}_mutated PUBLIC GARAM_MUTATIONS)
   target_link_libraries(${name}_mutated PUBLIC ${ARG_DEPS})
   garam_compile_together(${name}_mutated ${sources})
-  # These run for a few seconds only, so compile time matters more than speed.
-  target_compile_options(${name}_mutated PRIVATE $<$<CONFIG:Release>:-O1>)
 endfunction()
 
 # The timeout of a test program. It is meant to catch hangs, not slow tests.
