@@ -1,5 +1,6 @@
 """Finds or creates a Python environment with the Kafka client libraries."""
 
+import pathlib
 import subprocess
 import sys
 
@@ -11,14 +12,19 @@ OWN_VENV = paths.RESULTS / "venv"
 REQUIREMENTS = paths.ROOT / "tests" / "e2e" / "requirements.txt"
 
 
+def is_usable(venv: pathlib.Path) -> bool:
+    """An environment that an older Python has left cannot run these scripts."""
+    return (venv / "lib" / f"python{sys.version_info.major}.{sys.version_info.minor}").exists()
+
+
 def python() -> str:
     for venv in (TEST_VENV, OWN_VENV):
-        if (venv / "bin" / "python3").exists():
+        if is_usable(venv):
             return str(venv / "bin" / "python3")
     requirement = next(line for line in REQUIREMENTS.read_text().splitlines()
                   if line.startswith("confluent-kafka"))
     print(f"installing {requirement} from PyPI", file=sys.stderr, flush=True)
-    subprocess.run([sys.executable, "-m", "venv", OWN_VENV], check=True)
+    subprocess.run([sys.executable, "-m", "venv", "--clear", OWN_VENV], check=True)
     interpreter = OWN_VENV / "bin" / "python3"
     subprocess.run([interpreter, "-m", "pip", "install", "-q", requirement], check=True)
     return str(interpreter)

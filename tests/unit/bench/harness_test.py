@@ -5,6 +5,7 @@ import html.parser
 import pathlib
 import socket
 import sys
+import tempfile
 import threading
 import time
 import unittest
@@ -13,7 +14,7 @@ from unittest import mock
 BENCH = pathlib.Path(__file__).resolve().parents[3] / "bench"
 sys.path.insert(0, str(BENCH))
 from harness import clients, plan, sizes  # noqa: E402
-from harness.driver import delay_proxy, load, scenarios  # noqa: E402
+from harness.driver import delay_proxy, load, scenarios, venv  # noqa: E402
 from harness.report import page, published, rows, summary, text  # noqa: E402
 from harness.scenarios import connections, mixed, reading  # noqa: E402
 from tools.cluster import ports  # noqa: E402
@@ -316,6 +317,17 @@ class PublishedTest(unittest.TestCase):
     def test_a_run_that_lacks_a_shown_row_is_rejected(self) -> None:
         data = published.data_of(results_of(run("garam", 0, {"rtt 100 B F": {"p50_us": 200}})))
         self.assertRaisesRegex(ValueError, "S1: 100 B, F, p50", published.files_of, data, "")
+
+
+class VenvTest(unittest.TestCase):
+    def test_the_environment_of_an_older_python_is_not_used(self) -> None:
+        root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        for name, version in ("older", "3.11"), ("current", f"3.{sys.version_info.minor}"):
+            (root / name / "lib" / f"python{version}").mkdir(parents=True)
+            (root / name / "bin").mkdir()
+            (root / name / "bin" / "python3").touch()
+        with mock.patch.multiple(venv, TEST_VENV=root / "older", OWN_VENV=root / "current"):
+            self.assertEqual(venv.python(), str(root / "current" / "bin" / "python3"))
 
 
 if __name__ == "__main__":
