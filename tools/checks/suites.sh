@@ -353,8 +353,9 @@ build_released() {
   rm -rf "$tree"
   mkdir -p "$tree"
   git archive "$1" | tar -x -C "$tree"
-  # A release is built with the compiler of its time: Debian's GCC, unless its preset names Clang.
-  (cd "$tree" && CC=/usr/bin/gcc CXX=/usr/bin/g++ cmake --preset release >/dev/null && ninja -C build/release -j "$(jobs)" garamd)
+  # A release is built with the tools of its time, which are Debian's.
+  (cd "$tree" && CC=/usr/bin/gcc CXX=/usr/bin/g++ /usr/bin/cmake --preset release >/dev/null &&
+    ninja -C build/release -j "$(jobs)" garamd)
 }
 
 # package_released COMMIT: builds the Debian package of that release, once, in its build/package.
@@ -367,7 +368,7 @@ package_released() {
   )
   need_packages "${PACKAGE_PACKAGES[@]}"
   ninja -C "$tree/build/release" -j "$(jobs)" packaged
-  cpack --config "$tree/build/release/CPackConfig.cmake" -B "$tree/build/package"
+  /usr/bin/cpack --config "$tree/build/release/CPackConfig.cmake" -B "$tree/build/package"
 }
 
 # tests/stored/ has a directory for each release.
