@@ -11,17 +11,17 @@
 
 namespace garam {
 
-inline const absl::Status& StatusIn(const absl::Status& status) { return status; }
+inline absl::Status StatusIn(const absl::Status& status) { return status; }
 
 template <typename T>
-const absl::Status& StatusIn(const absl::StatusOr<T>& result) {
+absl::Status StatusIn(const absl::StatusOr<T>& result) {
   return result.status();
 }
 
 // The error code, or nullopt for success.
 template <typename Result>
 std::optional<Errc> ErrorIn(const Result& result) {
-  const absl::Status& status = StatusIn(result);
+  const absl::Status status = StatusIn(result);
   return status.ok() ? std::nullopt : std::optional(ErrcOf(status));
 }
 
@@ -32,7 +32,7 @@ MATCHER(IsOk, negation ? "is an error" : "is ok") {
 
 MATCHER_P(FailsWith, errc,
           (negation ? "does not fail with " : "fails with ") + std::string(ErrcName(errc))) {
-  const absl::Status& status = StatusIn(arg);
+  const absl::Status status = StatusIn(arg);
   *result_listener << "the status is " << status;
   return !status.ok() && ErrcOf(status) == errc;
 }
