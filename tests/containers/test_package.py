@@ -91,7 +91,8 @@ def test_the_tarball_runs_without_other_packages(bare_engine: Engine, package: p
         ldd bin/garam bin/garamd | grep '=> /lib' | cut -d ' ' -f 1 | sort --unique"""
     printed = bare_engine.docker("run", "--rm", "--user", "nobody", "--volume", f"{tarball}:/{tarball.name}", BASE,
                                  "bash", "-e", "-c", commands)
-    assert printed.split() == ["pears", "libc.so.6", "libdl.so.2", "libm.so.6"]
+    # Some builds of GCC's runtime also load glibc's libdl.
+    assert set(printed.split()) - {"libdl.so.2"} == {"pears", "libc.so.6", "libm.so.6"}
 
 
 def test_the_tarball_looks_for_no_library_in_the_directories_around_it(
