@@ -13,8 +13,9 @@ REQUIREMENTS = paths.ROOT / "tests" / "e2e" / "requirements.txt"
 
 
 def is_usable(venv: pathlib.Path) -> bool:
-    """An environment that an older Python has left cannot run these scripts."""
-    return (venv / "lib" / f"python{sys.version_info.major}.{sys.version_info.minor}").exists()
+    """False if an older Python has left the environment, or if its installation has failed."""
+    packages = venv / "lib" / f"python{sys.version_info.major}.{sys.version_info.minor}" / "site-packages"
+    return (venv / "bin" / "python3").exists() and (packages / "confluent_kafka").exists()
 
 
 def python() -> str:
