@@ -160,15 +160,22 @@ func (c *console) messages(ctx context.Context) error {
 	return nil
 }
 
+func errorIfNone(groups int) error {
+	if groups == 0 {
+		return errors.New("no group is listed")
+	}
+	return nil
+}
+
 func (c *console) groupPages() {
 	// Each of these calls lists the groups of its protocol, and describes them.
 	call("classic groups", func(ctx context.Context) error {
 		described, err := c.admin.DescribeGroups(ctx)
-		return first(err, described.Error())
+		return first(err, described.Error(), errorIfNone(len(described)))
 	})
 	call("consumer groups", func(ctx context.Context) error {
 		described, err := c.admin.DescribeConsumerGroups(ctx)
-		return first(err, described.Error())
+		return first(err, described.Error(), errorIfNone(len(described)))
 	})
 	call("lags", func(ctx context.Context) error {
 		listed, err := c.admin.ListGroups(ctx)
