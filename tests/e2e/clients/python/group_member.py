@@ -63,7 +63,7 @@ def by_kafka_python(bootstrap, group, topic, settings):
     try:
         while True:
             try:
-                # kafka-python 3.0.12 never reads when it is given its partitions just as a poll ends.
+                # kafka-python 3.0.13 never reads when it is given its partitions just as a poll ends.
                 polled = consumer.poll(5000)
             except kafka.errors.KafkaConnectionError:
                 continue  # The client asked a stopped broker for the coordinator.
