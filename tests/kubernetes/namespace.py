@@ -99,6 +99,20 @@ class Namespace:
         """Runs `garam WORDS… --json` in a broker's pod."""
         return json.loads(self.kubectl("exec", f"garam-{broker}", "--", "garam", *words, "--json"))
 
+    def delete(self, *resources: str) -> None:
+        """Waits until they are gone or replaced. kubectl 1.34 can wait forever for a pod that is replaced."""
+        def uids() -> set[str]:
+            return {each["metadata"]["uid"] for each in self.get("pods,pvc")["items"]
+                    if f"{each['kind'].lower()}/{each['metadata']['name']}" in resources}
+
+        deleted = uids()
+        assert len(deleted) == len(resources), resources
+        self.kubectl("delete", "--wait=false", *resources)
+        wait(lambda: deleted.isdisjoint(uids()), f"{resources} are deleted")
+
+    def delete_with_volume(self, broker: int) -> None:
+        self.delete(f"persistentvolumeclaim/data-garam-{broker}", f"pod/garam-{broker}")
+
     def await_healthy(self) -> None:
         """Waits until the StatefulSet's pods are current and ready, and all replicas are in sync."""
         def is_rolled_out() -> bool:

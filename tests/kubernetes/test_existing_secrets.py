@@ -105,5 +105,5 @@ def test_certificates_and_their_authority_change_without_a_restart(release: Rele
         rotate(release, "new", trusted=["new"])
     assert release.processes() == first
     with load.step("a restart with the new authority"):
-        release.kubectl("delete", "pod", "garam-1")
+        release.delete("pod/garam-1")
         release.await_healthy()

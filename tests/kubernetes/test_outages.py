@@ -37,7 +37,7 @@ def lost_volume(release: Release, broker: int) -> typing.Iterator[None]:
     hold = node_directory() / f"hold-{release.name}"
     hold.touch()
     try:
-        release.kubectl("delete", f"pvc/data-garam-{broker}", f"pod/garam-{broker}")
+        release.delete_with_volume(broker)
         yield
     finally:
         hold.unlink()
@@ -102,7 +102,7 @@ def test_all_pods_return_with_new_addresses(release: Release, load: Load) -> Non
 
     before = addresses()
     with load.step("all pods deleted at once (unplanned)"):
-        release.kubectl("delete", "pods", "garam-0", "garam-1", "garam-2")
+        release.delete("pod/garam-0", "pod/garam-1", "pod/garam-2")
         release.await_healthy()
     assert addresses().isdisjoint(before)
 

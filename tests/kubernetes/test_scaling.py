@@ -81,6 +81,6 @@ def test_one_broker_grows_to_three_and_survives_the_loss_of_its_volume() -> None
         first = release.processes()[0]
         release.deploy(replicas=3, topics=[{"name": "orders", "replicas": 3}])
         assert release.processes()[0] == first
-        release.kubectl("delete", "pvc/data-garam-0", "pod/garam-0")
+        release.delete_with_volume(0)
         release.await_healthy()
         assert release.inside("garam", "consume", "orders", "--end").stdout == "first\n"
