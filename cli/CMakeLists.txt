@@ -1,6 +1,7 @@
 # Code shared by `garam` and the kafka-* commands.
 garam_library(garam_cli
   SOURCES shared/flush_on_signal.cc shared/json.cc shared/record_lines.cc shared/record_printer.cc shared/stop_signal.cc
+          shared/time_text.cc
   COLD shared/
   DEPS garam_admin garam_boost_json garam_client garam_producer garam_rdkafka garam_topic_regex)
 target_compile_definitions(garam_cli PUBLIC GARAM_VERSION="${PROJECT_VERSION}")

@@ -1,26 +1,21 @@
 #include "cli/shared/command.h"
 
-#include <fmt/chrono.h>
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <csignal>
-#include <ctime>
 #include <ostream>
 
 #include "cli/shared/old_options.h"
+#include "cli/shared/time_text.h"
+#include "common/clock.h"
 
 namespace garam::cli {
 namespace {
 
 constexpr char kUsage[] = "garam/usage";
 
-std::string TimeStamp() {
-  const auto now = std::chrono::system_clock::now();
-  const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(now.time_since_epoch());
-  return fmt::format("{:%Y-%m-%d %H:%M:%S},{:03}",
-                     fmt::localtime(std::chrono::system_clock::to_time_t(now)), ms.count() % 1000);
-}
+std::string TimeStamp() { return LocalTimeText("%F %T,%f", SystemClock().WallMs()); }
 
 int PrintUsage(Invocation& invocation, std::string_view message, const Syntax& syntax) {
   invocation.err << message << "\n" << syntax.Usage();

@@ -1,6 +1,5 @@
 #include "cli/garam/backup/backup_store.h"
 
-#include <fmt/chrono.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -11,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "cli/shared/time_text.h"
 #include "client/backup/tiered/store_listing.h"
 #include "client/core/hint.h"
 #include "common/status.h"
@@ -107,8 +107,7 @@ boost::json::array JsonTexts(const std::vector<std::string>& texts) {
 
 std::string SavedTimeText(int64_t time_ms) {
   // The limit is the end of the year 9999.
-  const std::time_t time_s = std::min<int64_t>(time_ms / 1000, 253'402'300'799);
-  return fmt::format("{:%FT%TZ}", fmt::gmtime(time_s));
+  return UtcTimeText("%FT%TZ", std::min<int64_t>(time_ms, 253'402'300'799'000));
 }
 
 absl::StatusOr<backup::Location> OpenLocation(const std::string& text) {

@@ -1,5 +1,4 @@
 // garam experiment.
-#include <fmt/chrono.h>
 #include <fmt/format.h>
 
 #include <atomic>
@@ -17,6 +16,7 @@
 #include "cli/shared/broker_program.h"
 #include "cli/shared/json.h"
 #include "cli/shared/stop_signal.h"
+#include "cli/shared/time_text.h"
 #include "client/async/cluster.h"
 #include "common/clock.h"
 #include "common/status.h"
@@ -312,10 +312,7 @@ absl::StatusOr<ExperimentConfig> ReadExperiment(const Options& options) {
 }
 
 // With milliseconds, so that events can be matched with logs and dashboards.
-std::string UtcNow() {
-  const int64_t ms = SystemClock().WallMs();
-  return fmt::format("{:%Y-%m-%dT%H:%M:%S}.{:03}Z", fmt::gmtime(ms / 1000), ms % 1000);
-}
+std::string UtcNow() { return UtcTimeText("%FT%T.%fZ", SystemClock().WallMs()); }
 
 ExperimentSetup SetupOf(const Options& options, const ExperimentConfig& config,
                         const experiment::Traffic& traffic) {

@@ -1,5 +1,4 @@
 // garam consume.
-#include <fmt/chrono.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <unistd.h>
@@ -19,6 +18,7 @@
 #include "cli/garam/session.h"
 #include "cli/shared/record_printer.h"
 #include "cli/shared/stop_signal.h"
+#include "cli/shared/time_text.h"
 #include "client/admin/cluster_view.h"
 #include "client/admin/group_offsets.h"
 #include "client/rdkafka/consumer.h"
@@ -153,13 +153,7 @@ class StallWarning {
 };
 
 // Local time with its UTC offset, in a format that --from accepts.
-std::string TimeText(int64_t time_ms) {
-  const auto time = std::chrono::milliseconds(time_ms);
-  const auto seconds = std::chrono::floor<std::chrono::seconds>(time);
-  return fmt::format("{0:%Y-%m-%dT%H:%M:%S}.{1:03}{0:%z}",
-                     fmt::localtime(static_cast<std::time_t>(seconds.count())),
-                     (time - seconds).count());
-}
+std::string TimeText(int64_t time_ms) { return LocalTimeText("%04Y-%m-%dT%T.%f%z", time_ms); }
 
 std::string LineOf(const Session& session, RecordDecoder& decoder, const client::Record& record) {
   const schemas::DecodedRecord decoded = decoder.Decode(record);

@@ -1,6 +1,5 @@
 // garam security.
 #include <arpa/inet.h>
-#include <fmt/chrono.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -17,6 +16,7 @@
 #include "cli/garam/security/security_directory.h"
 #include "cli/garam/session.h"
 #include "cli/shared/json.h"
+#include "cli/shared/time_text.h"
 #include "common/clock.h"
 #include "common/escape.h"
 #include "common/status.h"
@@ -73,7 +73,7 @@ std::string AbsoluteDirectory(const std::string& directory) {
 }
 
 std::string ExpiryDate(const tls::Certificate& certificate) {
-  return fmt::format("{:%Y-%m-%d}", fmt::gmtime(certificate.not_after_ms / 1000));
+  return UtcTimeText("%F", certificate.not_after_ms);
 }
 
 absl::StatusOr<SecurityPlan> SecurityPlanOf(const Options& options) {
