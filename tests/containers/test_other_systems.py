@@ -63,7 +63,8 @@ def test_arm64_cross_builds_and_runs_emulated(tmp_path: pathlib.Path) -> None:
         apt-get install --yes --no-install-recommends binutils-aarch64-linux-gnu iproute2 qemu-user {' '.join(packages)}
         PKG_CONFIG_LIBDIR=/usr/lib/aarch64-linux-gnu/pkgconfig cmake --preset release -D CMAKE_SYSTEM_NAME=Linux \\
           -D CMAKE_SYSTEM_PROCESSOR=aarch64 -D CMAKE_C_COMPILER_TARGET=aarch64-linux-gnu \\
-          -D CMAKE_CXX_COMPILER_TARGET=aarch64-linux-gnu -D GARAM_GCC_DIRECTORY={gcc_for_arm64()}
+          -D CMAKE_CXX_COMPILER_TARGET=aarch64-linux-gnu -D CMAKE_STRIP=/usr/bin/aarch64-linux-gnu-strip \\
+          -D GARAM_GCC_DIRECTORY={gcc_for_arm64()}
         ninja -C build/release -j "$(nproc)" garamd garam
         printf '#!/bin/sh\\nexec qemu-aarch64 {ROOT}/build/release/broker/app/garamd "$@"\\n' >/tmp/garamd
         chmod +x /tmp/garamd
