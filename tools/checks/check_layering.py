@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Checks the includes of the C++ source against layers.py. Tests may include anything.
+"""Checks the includes of the C++ source against layers.py. Tests may include all but FORBIDDEN_HEADERS.
 
 - Every source belongs to a module of LAYERS, and includes only what the module's row allows.
 - An include names a file of the project by its path from the root.
@@ -15,7 +15,7 @@ import re
 import sys
 
 import check_pages
-from layers import LAYERS, LIBRARIES
+from layers import FORBIDDEN_HEADERS, LAYERS, LIBRARIES
 
 ARCHITECTURE = "docs/architecture.md"
 INCLUDE = re.compile(r'^\s*#\s*include\s*(?:"([^"]+)"|<([^>]+)>)')
@@ -89,7 +89,10 @@ def check_tree(root):
     users = collections.defaultdict(dict)  # library -> file -> first include of it
     edges = collections.defaultdict(dict)  # directory -> included directory -> first include of it
     for source in check_pages.sources(root, (".h", ".cc")):
-        if source.relative_to(root).parts[0] != "tests":
+        path = source.relative_to(root)
+        errors += [f"{path}:{number}: {target} may not be included: {FORBIDDEN_HEADERS[target]}"
+                   for number, target, _ in includes(source) if target in FORBIDDEN_HEADERS]
+        if path.parts[0] != "tests":
             check_file(root, source, errors, users, edges)
     for name, _, _, files_max in LIBRARIES:
         if files_max is not None and len(users[name]) > files_max:

@@ -97,3 +97,5 @@ LIBRARIES = [
     ("OpenSSL", re.compile(r"^openssl/"), ["security/http/digests", "security/sasl", "security/tls"], None),
     ("prometheus-cpp", re.compile(r"^prometheus/"), ["common/metrics", "broker/http"], None),
 ]
+# Headers that no file may include, not even a test, with the reason.
+FORBIDDEN_HEADERS = dict.fromkeys(["fmt/chrono.h", "spdlog/fmt/chrono.h"], "Clang rejects the one of Debian 13")

@@ -129,6 +129,12 @@ class Layering(Tree):
         self.assertEqual([], self.complaints("common/metrics/metrics.cc", "#include <prometheus/gauge.h>\n"))
         self.assertEqual(1, len(self.complaints("raft/core.cc", "#include <prometheus/gauge.h>\n")))
 
+    def test_refuses_a_forbidden_header_also_in_tests(self):
+        self.write("raft/core.cc", "#include <fmt/format.h>\n#include <fmt/chrono.h>\n")
+        errors = self.complaints("tests/unit/a.cc", "#include <fmt/chrono.h>\n")
+        self.assertEqual([f"{where}: fmt/chrono.h may not be included: Clang rejects the one of Debian 13"
+                          for where in ("raft/core.cc:2", "tests/unit/a.cc:1")], sorted(errors))
+
     def test_leaves_tests_and_build_output_free(self):
         self.write("build/x/a.cc", '#include "nowhere.h"\n')
         text = '#include "nowhere.h"\n#include <rocksdb/db.h>\n'
