@@ -98,4 +98,6 @@ LIBRARIES = [
     ("prometheus-cpp", re.compile(r"^prometheus/"), ["common/metrics", "broker/http"], None),
 ]
 # Headers that no file may include, not even a test, with the reason.
-FORBIDDEN_HEADERS = dict.fromkeys(["fmt/chrono.h", "spdlog/fmt/chrono.h"], "Clang rejects the one of Debian 13")
+FORBIDDEN_HEADERS = dict.fromkeys(
+    ["fmt/chrono.h", "spdlog/fmt/chrono.h", "spdlog/sinks/daily_file_sink.h"],
+    "Clang rejects Debian 13's fmt/chrono.h")

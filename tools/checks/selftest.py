@@ -132,7 +132,7 @@ class Layering(Tree):
     def test_refuses_a_forbidden_header_also_in_tests(self):
         self.write("raft/core.cc", "#include <fmt/format.h>\n#include <fmt/chrono.h>\n")
         errors = self.complaints("tests/unit/a.cc", "#include <fmt/chrono.h>\n")
-        self.assertEqual([f"{where}: fmt/chrono.h may not be included: Clang rejects the one of Debian 13"
+        self.assertEqual([f"{where}: fmt/chrono.h may not be included: Clang rejects Debian 13's fmt/chrono.h"
                           for where in ("raft/core.cc:2", "tests/unit/a.cc:1")], sorted(errors))
 
     def test_leaves_tests_and_build_output_free(self):
