@@ -20,6 +20,9 @@ from tools.cluster.ports import HOST, free_ports
 
 # How much longer everything may take: set for brokers built with a sanitizer.
 PATIENCE = float(os.environ.get("GARAM_E2E_PATIENCE", "1"))
+# Before it looks for leaks, LeakSanitizer waits for a child that tests ptrace. The broker ignores SIGCHLD, so that wait
+# fails, and the sanitizer can print this from an uninitialized status. It still reports leaks.
+FALSE_PTRACE_WARNING = re.compile(r"==\d+==(WARNING: ptrace appears to be blocked|Child exited with signal) .*\n")
 
 
 def looks(seconds, pause):
@@ -105,6 +108,9 @@ class Broker(BrokerProcess):
         """SIGTERM; returns the exit code."""
         self.signal(signal.SIGTERM)
         return self.wait(seconds * PATIENCE)
+
+    def log_text(self):
+        return FALSE_PTRACE_WARNING.sub("", super().log_text())
 
     def connect(self, timeout=10.0):
         connection = self.connect_plain(timeout)
