@@ -166,6 +166,9 @@ endfunction()
 
 # The timeout of a test program. It is meant to catch hangs, not slow tests.
 set(GARAM_TEST_TIMEOUT_S 1200)
+if(GARAM_ASAN OR GARAM_TSAN)
+  set(GARAM_TEST_TIMEOUT_S 2400)
+endif()
 
 # Builds the broker's unit tests and nothing else; `ctest -L unit` runs them.
 add_custom_target(unit_tests)
