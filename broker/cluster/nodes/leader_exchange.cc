@@ -69,10 +69,13 @@ void LeaderExchange::OnFetched(NodeId node, const absl::StatusOr<FullState>& sta
   found->second.digest_mismatches = 0;
   if (!state.ok()) return;
   if (state->controller) options_.on_controller(*state->controller);
-  const std::vector<RaftGroupId> changed = options_.leaders.Replace(node, *state);
+  ReplaceReports(node, *state);
   options_.on_confirmed(node);
+}
+
+void LeaderExchange::ReplaceReports(NodeId node, const FullState& state) {
   std::vector<LeaderState> leaderless;
-  for (const RaftGroupId group : changed) {
+  for (const RaftGroupId group : options_.leaders.Replace(node, state)) {
     LeaderState record = options_.leaders.Get(group);
     if (record.leader == kNoNode) leaderless.push_back(std::move(record));
   }

@@ -52,6 +52,8 @@ class LeaderExchange {
   void CompareDigests(NodeId from, const HeartbeatDigests& digests);
   // Does nothing while a fetch from `node` is in progress.
   void FetchFullState(NodeId node);
+  // Discards what the previous process of `node` has reported. Call it before the node is live.
+  void OnRestarted(NodeId node) { ReplaceReports(node, {}); }
 
  private:
   struct Peer {
@@ -64,6 +66,7 @@ class LeaderExchange {
 
   void SendPushes();
   void OnFetched(NodeId node, const absl::StatusOr<FullState>& state);
+  void ReplaceReports(NodeId node, const FullState& state);
 
   const Options options_;
   PeerControl* control_ = nullptr;

@@ -368,6 +368,7 @@ void NodeManager::Tell(const raft::LivenessEvent& event) {
     case raft::LivenessEvent::Kind::kRestarted:
       LogInfo("node {} has restarted", event.node.value());
       options_.on_event(event.node, NodeEvent::kRestarted);
+      exchange_.OnRestarted(event.node);
       SetLive(event.node, true);
       peers_[event.node].port_known = false;
       ForgetReached(event.node);

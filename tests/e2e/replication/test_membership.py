@@ -56,6 +56,22 @@ def test_a_lost_partition_lists_its_broker_once(three):
     assert "No partition reassignments" in listed, "a repair is not a reassignment"
 
 
+def test_an_emptied_broker_is_never_named_as_the_leader_of_its_lost_partition(three):
+    three.create_topic("lost", 3, 1)
+    partition = three.replicas("lost").index([2])
+    three[2].kill()
+    three[2].wipe()
+    eventually(lambda: three.leaders("lost", node=1)[partition] == -1, what="no leader")
+    logged = len(three[2].log_text())
+    three[2].start()
+
+    def is_ready():
+        assert three.leaders("lost", node=1)[partition] == -1
+        return "garamd ready" in three[2].log_text()[logged:]
+
+    eventually(is_ready, what="broker 2 is ready", pause=0)
+
+
 @pytest.mark.usefixtures("either_commands")
 def test_a_broker_joins_and_takes_partitions(three, tmp_path):
     three.create_topic("wide", 3)

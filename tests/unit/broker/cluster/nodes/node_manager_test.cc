@@ -155,6 +155,28 @@ TEST_F(NodeManagerTest, TheLeadersOfARestartedPeerAreUnknownUntilItHasReported) 
   }
 }
 
+TEST_F(NodeManagerTest, TheReportsOfAPeerEndWithItsProcess) {
+  const NodeId peer(2);
+  const RaftGroupId led(7);
+  const RaftGroupId leaderless(8);
+  network_.states[peer] = {.led = {{led, Term(3), peer, 1, {peer}}},
+                           .failed = {RaftGroupId(9)},
+                           .leaderless = {{.group = leaderless}}};
+  StartWithPeers({peer});
+  nodes_.OnHeartbeat(peer, StartId(22), {});
+  executor_.RunFor(Millis(10));
+  ASSERT_EQ(leaders_.Get(led).leader, peer);
+
+  nodes_.OnHeartbeat(peer, StartId(23), {});  // The new process has yet to send its full state.
+  ASSERT_TRUE(nodes_.IsThere(peer));
+  EXPECT_EQ(leaders_.Get(led).leader, kNoNode);
+  EXPECT_THAT(leaders_.FailedOf(peer), IsEmpty());
+  EXPECT_THAT(leaders_.leaderless().ReportsOf(leaderless), IsEmpty());
+
+  executor_.RunFor(Millis(10));
+  EXPECT_EQ(leaders_.Get(led).leader, peer);
+}
+
 TEST_F(NodeManagerTest, HeartbeatsSayHowLongThePeerHasNotBeenHeard) {
   StartWithPeers({NodeId(2)});
   executor_.RunFor(Millis(200));
