@@ -432,6 +432,10 @@ void MetadataGroup::Handle(std::string request,
     return std::move(done)(
         EncodeControllerReply(MakeError(Errc::kNoController, "brokers are still joining")));
   }
+  if (WouldReplaceMajority(*decoded)) {
+    return std::move(done)(EncodeControllerReply(
+        MakeError(Errc::kNoController, "the other metadata voters are not a majority")));
+  }
   const LogIndex before = replica_.core().last_index();
   const absl::StatusOr<ControllerReply> reply = Plan(*decoded);
   // What was proposed is committed by a leader only. What was refused, or is so already, must not

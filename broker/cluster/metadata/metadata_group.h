@@ -138,6 +138,7 @@ class MetadataGroup final : public ReplicaEvents {
   bool AwaitsBrokers(const ControllerRequest& request) const;
   absl::StatusOr<ControllerReply> Plan(const ControllerRequest& request);
   // metadata_group_recovery.cc
+  bool WouldReplaceMajority(const ControllerRequest& request) const;
   absl::Status SeizeControl(const FenceBrokers& request);
   void ContinueRecovery();
   void AnnounceLeader();

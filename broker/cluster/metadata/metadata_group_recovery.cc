@@ -30,6 +30,25 @@ raft::Configuration WithOnlyVoter(const raft::Core& core, const std::set<NodeId>
 
 }  // namespace
 
+// Whether `request` registers a new data directory of a voter, and the other voters are not a
+// majority. The command could commit only after the old directories have returned, and the group
+// would then send its entries to the new ones and lose its majority.
+bool MetadataGroup::WouldReplaceMajority(const ControllerRequest& request) const {
+  const auto* const registration = std::get_if<RegisterBroker>(&request);
+  if (registration == nullptr) return false;
+  const BrokerImage& broker = registration->broker;
+  const raft::Configuration& members = replica_.core().configuration();
+  if (!members.IsVoter(broker.node) || members.MayStand(broker.node, broker.incarnation)) {
+    return false;
+  }
+  std::set<NodeId> others = options_.live();
+  std::erase_if(others, [&](NodeId node) {
+    const BrokerImage* const other = planned_->FindNode(node);
+    return node == broker.node || (other != nullptr && !members.MayStand(node, other->incarnation));
+  });
+  return members.Count(others, {}) != raft::VoteResult::kWon;
+}
+
 // Does nothing unless this replica is the successor, and the group cannot elect a leader without
 // the lost brokers. After an interrupted recovery, it may have a quorum and still be unable to.
 absl::Status MetadataGroup::SeizeControl(const FenceBrokers& request) {

@@ -303,3 +303,22 @@ def test_data_without_its_identity_is_refused(make_cluster, tmp_path):
     (broker.data / "node.identity").unlink()
     assert "but no node.identity" in refusal(broker)
     assert "but no node.identity" in refusal(broker, **{"log.dirs": f"{tmp_path / 'new'},{broker.data}"})
+
+
+@pytest.mark.parametrize("count", [2, 3])
+def test_voters_return_to_their_directories_after_an_immediate_start_without_them(make_cluster, tmp_path, count):
+    cluster = make_cluster(count).start()
+    cluster.create_topic("orders", 1, count)
+    write(cluster[1], "before")
+    survivor = cluster[cluster.metadata().controller]
+    others = [broker for broker in cluster.running() if broker is not survivor]
+    for broker in others:
+        broker.kill()
+    for broker in others:
+        broker.start(**{"log.dirs": tmp_path / f"wrong-{broker.node}"})
+    for broker in others:
+        await_line(broker, "waiting for a controller")
+        broker.kill()
+    for broker in others:
+        broker.start()
+    assert_whole(survivor)
