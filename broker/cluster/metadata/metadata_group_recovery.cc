@@ -30,9 +30,9 @@ raft::Configuration WithOnlyVoter(const raft::Core& core, const std::set<NodeId>
 
 }  // namespace
 
-// Whether `request` registers a new data directory of a voter, and the other voters are not a
-// majority. The command could commit only after the old directories have returned, and the group
-// would then send its entries to the new ones and lose its majority.
+// Whether `request` registers a new data directory of a voter, and the other available voters are
+// not a majority. The command could commit only after the old directories have returned, and the
+// group would then send its entries to the new ones and lose its majority.
 bool MetadataGroup::WouldReplaceMajority(const ControllerRequest& request) const {
   const auto* const registration = std::get_if<RegisterBroker>(&request);
   if (registration == nullptr) return false;
