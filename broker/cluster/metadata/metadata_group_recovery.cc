@@ -43,8 +43,12 @@ bool MetadataGroup::WouldReplaceMajority(const ControllerRequest& request) const
   }
   std::set<NodeId> others = options_.live();
   std::erase_if(others, [&](NodeId node) {
-    const BrokerImage* const other = planned_->FindNode(node);
-    return node == broker.node || (other != nullptr && !members.MayStand(node, other->incarnation));
+    if (node == options_.self.node) return false;
+    // A node that has just restarted is live before a handshake has shown its incarnation.
+    const Incarnation running = options_.incarnation(node);
+    const BrokerImage* const registered = planned_->FindNode(node);
+    return node == broker.node || !members.MayStand(node, running) ||
+           (registered != nullptr && registered->incarnation != running);
   });
   return members.Count(others, {}) != raft::VoteResult::kWon;
 }

@@ -362,6 +362,7 @@ void NodeManager::Tell(const raft::LivenessEvent& event) {
     case raft::LivenessEvent::Kind::kDown:
       LogWarn("node {} is down", event.node.value());
       SetLive(event.node, false);
+      peers_[event.node].port_known = false;  // The next handshake also shows the incarnation.
       ForgetReached(event.node);
       options_.on_event(event.node, NodeEvent::kDown);
       break;

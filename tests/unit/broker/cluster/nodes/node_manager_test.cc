@@ -177,6 +177,24 @@ TEST_F(NodeManagerTest, TheReportsOfAPeerEndWithItsProcess) {
   EXPECT_EQ(leaders_.Get(led).leader, peer);
 }
 
+TEST_F(NodeManagerTest, TheIncarnationOfAPeerThatWasUnreachableIsLearnedAgain) {
+  const NodeId peer(2);
+  HandshakeResult reached{HandshakeOutcome::kDone, {}, 9, ""};
+  reached.peer.incarnation = Incarnation(5);
+  reached.peer.start_id = StartId(22);
+  network_.results[peer] = reached;
+  StartWithPeers({peer});
+  network_.results[peer].outcome = HandshakeOutcome::kRefused;
+  nodes_.OnControlStream(peer, false);
+  executor_.RunFor(Millis(1));
+  ASSERT_EQ(nodes_.IncarnationOf(peer), Incarnation(0));
+
+  network_.results[peer] = reached;
+  nodes_.OnHeartbeat(peer, StartId(22), {});
+  executor_.RunFor(Millis(1));
+  EXPECT_EQ(nodes_.IncarnationOf(peer), Incarnation(5));
+}
+
 TEST_F(NodeManagerTest, HeartbeatsSayHowLongThePeerHasNotBeenHeard) {
   StartWithPeers({NodeId(2)});
   executor_.RunFor(Millis(200));
