@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>  // Abseil needs it for uintptr_t.
 #include <map>
 #include <optional>
 #include <utility>

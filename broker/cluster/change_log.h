@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>  // Abseil needs it for uintptr_t.
 #include <string>
 #include <vector>
 

@@ -6,6 +6,7 @@
 //          would close a client's connection; kShuttingDown after Stop.
 #pragma once
 
+#include <cstdint>  // Abseil needs it for uintptr_t.
 #include <memory>
 
 #include "absl/container/flat_hash_set.h"

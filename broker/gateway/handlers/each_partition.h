@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>  // Abseil needs it for uintptr_t.
 #include <string_view>
 #include <type_traits>
 #include <utility>
