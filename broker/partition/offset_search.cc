@@ -150,15 +150,19 @@ void OffsetSearch::CompareWithRemote(std::optional<Bytes> local, Offset from, Ma
   context_.remote->FindMaxTimestamp(
       from, [=, this, done = std::move(done)](const absl::StatusOr<RemoteFound>& largest) mutable {
         if (!largest.ok()) return std::move(done)(largest.status());
-        if (largest->timestamp_ms < std::max<int64_t>(0, local_ms)) return std::move(done)(local);
+        const int64_t largest_ms = largest->timestamp_ms;
+        if (largest_ms < std::max<int64_t>(0, local_ms)) return std::move(done)(local);
         if (context_.remote == nullptr) return std::move(done)(LeaderIsNew());
         context_.remote->FindBatch(
-            largest->timestamp_ms, from,
+            largest_ms, from,
             [=, this, done = std::move(done)](const absl::StatusOr<RemoteFound>& found) mutable {
               if (!found.ok()) return std::move(done)(found.status());
               if (found->batch) return std::move(done)(found->batch);
-              // The batch has been deleted meanwhile, or it is in a remote segment's local part.
-              if (context_.replica.log().start_offset() == start) return std::move(done)(local);
+              // The batch is in a remote segment's local part, or it has been deleted meanwhile.
+              // In the first case, it may be newer than the local search.
+              if (context_.replica.log().start_offset() == start && largest_ms == local_ms) {
+                return std::move(done)(local);
+              }
               FindMaxTimestampBatch(from, search.Next(), std::move(done));
             });
       });

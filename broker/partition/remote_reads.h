@@ -34,7 +34,8 @@ class RemoteReads {
 
   // Gives the first batch from `from` on whose largest timestamp is at least `timestamp_ms`.
   virtual void FindBatch(int64_t timestamp_ms, Offset from, SearchDone done) = 0;
-  // Gives the largest timestamp of the batches from `from` on, and no batch.
+  // Gives the largest timestamp of the batches from `from` on, and no batch. It omits the segments
+  // that are entirely local.
   virtual void FindMaxTimestamp(Offset from, SearchDone done) = 0;
   // Gives the first timestamp of the block that has the next data record, without downloading the
   // block. It waits only briefly, because a scrape of the metrics waits for it.

@@ -134,6 +134,7 @@ void RemoteSearch::MaximizeListing(Id id, Offset from) {
                 int64_t& largest = searches_.at(id).timestamp_ms;
                 Offset next = from;
                 while (const RemoteSegment* segment = storage::FindSegment(*listing, next)) {
+                  if (next >= context_.log().local_start_offset()) break;
                   if (segment->base < std::max(from, context_.log().start_offset())) {
                     return Continue(id, next, &RemoteSearch::MaximizeSegment);
                   }

@@ -177,6 +177,30 @@ TEST_F(TieredClusterTest, TheLargestTimestampIsRightForTheOldOrTheNewLogStartOff
   }
 }
 
+// The deleted record makes every search list the store. The store is slow enough for newer
+// segments to be uploaded meanwhile, and those stay local.
+TEST_F(TieredClusterTest, UploadsDuringTheSearchDoNotHideTheLargestTimestamp) {
+  const int64_t now = cluster_.clock().WallMs();
+  timestamp_of_ = [now](int64_t offset) { return offset == 0 ? now + 900 : now + (offset == 9); };
+  settings_.page_keys = 7;  // The last page starts with the last segment that is only remote.
+  Start();
+  Write(120);
+  AwaitLocalStart(116);
+  ASSERT_TRUE(cluster_.DeleteRecords("t", Offset(1)));
+  Alter({{"local.retention.bytes", "1000000"}});
+  bucket_.fault = [&, leader = LeaderId()](Call, const std::string&) {
+    cluster_.StallStore(leader, cluster_.clock().Mono() + Millis(100));
+    return Fault::kNone;
+  };
+  const auto found = Await<absl::StatusOr<FoundOffset>>([&](auto done) {
+    Leader()->FindSpecial(SpecialOffset::kMaxTimestamp, Isolation::kReadUncommitted, {}, done);
+    WriteTimestamps({now + 2});
+    Write(8);
+  });
+  Heal();
+  EXPECT_THAT(OffsetIn(found), ::testing::AnyOf(9, 120));
+}
+
 TEST_F(TieredClusterTest, ASearchForALocalTimeDoesNotNeedTheStore) {
   const int64_t now = cluster_.clock().WallMs();
   timestamp_of_ = [now](int64_t offset) { return now + offset; };
