@@ -282,6 +282,7 @@ void BrokerCore::DropOffsets(const MetadataImage::Applied& applied) {
 void BrokerCore::OnOpened(std::shared_ptr<const MetadataImage> image) {
   seen_ = std::move(image);
   quotas_.SetQuotas(*seen_->client_quotas());
+  FollowSettings(*seen_);
   partitions_->Start(seen_);
   if (deleted_topic_sweep_) deleted_topic_sweep_->Follow(*seen_);
   StartDeadLetterSearch();
@@ -301,6 +302,7 @@ void BrokerCore::OnApplied(const MetadataImage::Applied& applied) {
 void BrokerCore::FollowSettings(const MetadataImage& image) {
   throttle_.ApplyConfig(image);
   background_tasks_->ApplyConfig(image);
+  remote_->ApplyConfig(image);
   const auto set = SetWhileRunning(image, config_.node_id, "producer.id.expiration.ms");
   const Duration expiration = set ? Millis(ConfigInt(*set)) : config_.producer_expiration;
   for (const auto& shard : shards_) {

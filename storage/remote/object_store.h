@@ -11,6 +11,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -54,6 +55,12 @@ struct ObjectPage {
   bool has_more = false;            // Only if `objects` is not empty.
 };
 
+// Bytes per second, above 0. An absent rate is the one with which the store was opened.
+struct TransferRates {
+  std::optional<int64_t> put{};
+  std::optional<int64_t> get{};
+};
+
 class ObjectStore {
  public:
   static constexpr size_t kPageKeysMax = 1000;
@@ -75,6 +82,8 @@ class ObjectStore {
                                           size_t keys_max) = 0;
   // Succeeds also if the key does not exist.
   virtual absl::Status Delete(const std::string& key) = 0;
+  // Changes the rate limits, also for the running calls.
+  virtual void SetRates(const TransferRates& /*rates*/) {}
   // Makes the running calls and all later ones fail at once.
   virtual void Cancel() = 0;
 };

@@ -9,16 +9,35 @@
 
 namespace garam::storage {
 
+void TransferPace::SetRate(std::optional<int64_t> bytes_per_second) {
+  const int64_t rate = bytes_per_second.value_or(first_rate_);
+  const MutexLock lock(mutex_);
+  if (bytes_per_second_.exchange(rate) != rate) free_at_ = MonoTime::min();
+}
+
 MonoTime TransferPace::Reserve(size_t bytes, MonoTime now) {
   // A thread that wakes late may catch up by this much.
   constexpr Duration kCredit = Millis(100);
+  const MutexLock lock(mutex_);
   const std::chrono::duration<double> cost(static_cast<double>(bytes) /
                                            static_cast<double>(bytes_per_second_));
-  const MutexLock lock(mutex_);
   const MonoTime begin = std::max(free_at_, now - kCredit);
   const auto bounded = std::min<std::chrono::duration<double>>(cost, kForever);
   free_at_ = std::min(begin + std::chrono::duration_cast<Duration>(bounded), now + kForever);
   return begin;
+}
+
+absl::Status TransferPace::Await(size_t bytes, const http_client::Cancellation& cancellation) {
+  constexpr Duration kRateCheckInterval = Millis(200);
+  int64_t reserved_at_rate = 0;
+  MonoTime begin;
+  while (true) {
+    const MonoTime now = SystemClock().Mono();
+    const int64_t rate = bytes_per_second_;
+    if (std::exchange(reserved_at_rate, rate) != rate) begin = Reserve(bytes, now);
+    if (begin <= now + kRateCheckInterval) return cancellation.SleepUntil(begin);
+    RETURN_IF_ERROR(cancellation.SleepUntil(now + kRateCheckInterval));
+  }
 }
 
 size_t TransferPace::slice_bytes() const {
@@ -43,7 +62,7 @@ absl::Status Upload::Send(const Sink& sink) {
   return Scan([&](std::string_view bytes) {
     while (!bytes.empty()) {
       const std::string_view slice = bytes.substr(0, pace_.slice_bytes());
-      RETURN_IF_ERROR(cancellation_.SleepUntil(pace_.Reserve(slice.size(), SystemClock().Mono())));
+      RETURN_IF_ERROR(pace_.Await(slice.size(), cancellation_));
       RETURN_IF_ERROR(sink(slice));
       bytes.remove_prefix(slice.size());
     }
@@ -86,8 +105,7 @@ absl::Status BasicStore::Put(const std::string& key, ObjectBody& body) {
 
 // It waits for the rate before its request, so it holds no connection meanwhile.
 absl::StatusOr<Bytes> BasicStore::Get(const std::string& key, int64_t position, size_t size) {
-  const MonoTime begin = get_pace_.Reserve(size, SystemClock().Mono());
-  RETURN_IF_ERROR(Explain("read", key, cancellation_.SleepUntil(begin)));
+  RETURN_IF_ERROR(Explain("read", key, get_pace_.Await(size, cancellation_)));
   return GetUnpaced(key, position, size);
 }
 
@@ -119,6 +137,11 @@ absl::StatusOr<ObjectPage> BasicStore::List(const std::string& prefix, const std
 absl::Status BasicStore::Delete(const std::string& key) {
   const absl::Status status = CheckCall(key);
   return Explain("delete", key, status.ok() ? Remove(prefix_ + key) : status);
+}
+
+void BasicStore::SetRates(const TransferRates& rates) {
+  put_pace_.SetRate(rates.put);
+  get_pace_.SetRate(rates.get);
 }
 
 absl::Status ObjectEndsEarly() { return StoreError("the object is shorter than expected"); }

@@ -4,8 +4,10 @@
 // Threads and errors: as in ObjectStore.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -19,15 +21,21 @@ namespace garam::storage {
 // Spaces the transfers of all threads so that together they keep a rate.
 class TransferPace {
  public:
-  explicit TransferPace(int64_t bytes_per_second) : bytes_per_second_(bytes_per_second) {}
+  explicit TransferPace(int64_t bytes_per_second)
+      : first_rate_(bytes_per_second), bytes_per_second_(bytes_per_second) {}
 
+  // Without a rate, the constructor's applies again. A change discards all reservations.
+  void SetRate(std::optional<int64_t> bytes_per_second);
   // Returns the time at which a transfer of `bytes` may begin.
   MonoTime Reserve(size_t bytes, MonoTime now);
+  // Blocks until a transfer of `bytes` may begin.
+  absl::Status Await(size_t bytes, const http_client::Cancellation& cancellation);
   // An upload waits after this many bytes, so that its connection is never silent for long.
   size_t slice_bytes() const;
 
  private:
-  const int64_t bytes_per_second_;
+  const int64_t first_rate_;
+  std::atomic<int64_t> bytes_per_second_;
   Mutex mutex_;
   MonoTime free_at_ ABSL_GUARDED_BY(mutex_) = MonoTime::min();
 };
@@ -63,6 +71,7 @@ class BasicStore : public ObjectStore {
   absl::StatusOr<ObjectPage> List(const std::string& prefix, const std::string& after,
                                   size_t keys_max) final;
   absl::Status Delete(const std::string& key) final;
+  void SetRates(const TransferRates& rates) final;
   void Cancel() final { cancellation_.Cancel(); }
 
  protected:

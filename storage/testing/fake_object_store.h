@@ -32,11 +32,13 @@ class FakeObjectStore final : public ObjectStore {
     std::function<Fault(Call, const std::string& key)> fault;  // Unset: no call fails.
     std::vector<std::function<void()>> late_writes;
     std::map<Call, int> calls;
+    TransferRates rates;  // The last ones that any broker has set.
   };
 
   explicit FakeObjectStore(Bucket& bucket) : bucket_(bucket) {}
 
   std::string name() const override { return "fake://bucket"; }
+  void SetRates(const TransferRates& rates) override { bucket_.rates = rates; }
   absl::Status Put(const std::string& key, ObjectBody& body) override;
   absl::StatusOr<Bytes> Get(const std::string& key, int64_t position, size_t size) override;
   absl::StatusOr<ObjectPage> List(const std::string& prefix, const std::string& after,

@@ -31,11 +31,11 @@ constexpr std::array kDynamicBrokerKeys = {
     std::string_view("log.cleaner.io.max.bytes.per.second"),
     std::string_view("log.cleaner.threads"),
     std::string_view("producer.id.expiration.ms"),
+    std::string_view("remote.log.manager.copy.max.bytes.per.second"),
+    std::string_view("remote.log.manager.fetch.max.bytes.per.second"),
     // As in Kafka, these are accepted at run time, but only their static values have an effect.
     std::string_view("remote.fetch.max.wait.ms"),
     std::string_view("remote.list.offsets.request.timeout.ms"),
-    std::string_view("remote.log.manager.copy.max.bytes.per.second"),
-    std::string_view("remote.log.manager.fetch.max.bytes.per.second"),
     // As in Kafka, these are accepted for one broker. Only the stores change at run time, and only
     // with the prefix of a listener (dynamic_tls.h).
     std::string_view("sasl.enabled.mechanisms"),

@@ -4,6 +4,8 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "broker/config/config_option.h"
+#include "broker/config/dynamic_config.h"
 #include "common/escape.h"
 #include "common/logging.h"
 #include "storage/remote/store_identity.h"
@@ -23,6 +25,16 @@ RemoteStorage::RemoteStorage(Env env)
                     env_.memory_bytes / kRemoteResponseShare),
       index_memory_(env_.memory_bytes / kRemoteIndexShare),
       response_memory_(env_.memory_bytes / kRemoteResponseShare) {}
+
+void RemoteStorage::ApplyConfig(const MetadataImage& image) {
+  if (env_.store == nullptr) return;
+  const auto rate = [&](const char* key) {
+    const std::optional<std::string> set = SetWhileRunning(image, env_.self, key);
+    return set ? std::optional(ConfigInt(*set)) : std::nullopt;
+  };
+  env_.store->SetRates({.put = rate("remote.log.manager.copy.max.bytes.per.second"),
+                        .get = rate("remote.log.manager.fetch.max.bytes.per.second")});
+}
 
 Bytes RemoteStorage::ForResponse(const Bytes& part, size_t block_bytes) {
   struct SharedBlock {

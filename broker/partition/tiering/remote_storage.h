@@ -58,6 +58,9 @@ class RemoteStorage : public std::enable_shared_from_this<RemoteStorage> {
   MemoryBudget& index_memory() { return index_memory_; }
   RemoteStatsRegistry& stats() { return stats_; }
 
+  // Applies the dynamic rates of uploads and downloads.
+  void ApplyConfig(const MetadataImage& image);
+
   // Returns `part` of a block, for a response. A slow client would keep the whole block in memory,
   // so only a few responses share their blocks at a time, and the others get a copy.
   Bytes ForResponse(const Bytes& part, size_t block_bytes);

@@ -9,6 +9,7 @@ from support import share_wire as share
 from support import tiering
 from support.admin_client import admin_call, alter
 from support.cluster import eventually
+from support.copies import garam
 from support.share_queue import Queue
 from support.tiering import EARLIEST, EARLIEST_LOCAL, EARLIEST_PENDING, LATEST, LATEST_TIERED, TIERED
 from tools.cluster import wire
@@ -145,3 +146,16 @@ def test_an_emptied_broker_copies_only_the_local_part(three):
                "the preferred replica leads again", pause=0.1)
     assert len(list(emptied.data.glob("history-0.*/*.log"))) <= 3
     assert tiering.read(three, "history", 105) == list(range(105))
+
+
+def test_dynamic_rates_replace_the_static_ones(make_cluster, tmp_path):
+    rates = [f"remote.log.manager.{kind}.max.bytes.per.second" for kind in ("copy", "fetch")]
+    cluster = make_cluster(1, {**tiering.PROMPT, "remote.log.storage.system.enable": "true",
+                               "rsm.config.storage.root": tmp_path, **dict.fromkeys(rates, 100)}).start()
+    cluster.create_topic("slow", 1, configs=TIERED)
+    tiering.write(cluster, "slow", range(55))
+    garam(cluster, "config", "set", "--broker", 1, *(f"{rate}=1000000000" for rate in rates))
+    tiering.await_local_start(cluster, "slow", 30)
+    assert cluster[1].terminate() == 0
+    cluster.start()
+    assert tiering.read(cluster, "slow", 55) == list(range(55))

@@ -129,10 +129,15 @@ TEST_F(AdminClusterTest, QuotasHoldOnEveryBroker) {
 
 TEST_F(AdminClusterTest, ASlowBrokerHoldsAnAnswerUpForAMomentOnly) {
   const NodeId slow = Controller() == NodeId(3) ? NodeId(2) : NodeId(3);
+  // It sends heartbeats, but cannot open its metadata log yet.
+  cluster_.Kill(slow);
+  cluster_.Start(slow);
+  cluster_.StallDisk(slow, cluster_.clock().Mono() + Millis(5000));
+  cluster_.RunUntil([] { return false; }, 200);
   const MonoTime begin = cluster_.clock().Mono();
-  cluster_.StallDisk(slow, begin + Millis(5000));
   ASSERT_TRUE(SetQuota(Controller(), 1000).ok());
   EXPECT_FALSE(AllHaveTheQuota());
+  EXPECT_GE(cluster_.clock().Mono() - begin, ControllerAnswers::kTellMax);
   EXPECT_LT(cluster_.clock().Mono() - begin, Millis(1000));
   EXPECT_TRUE(cluster_.RunUntil([this] { return AllHaveTheQuota(); }));
 }

@@ -213,6 +213,21 @@ TEST_F(TieredClusterTest, ASearchForALocalTimeDoesNotNeedTheStore) {
   EXPECT_THAT(FindTime(now), FailsWith(Errc::kStorage));
 }
 
+TEST_F(TieredClusterTest, DynamicBrokerConfigsApplyAtOnceAndAfterARestart) {
+  Start();
+  ConfigChange change;
+  change.edits.push_back({"remote.log.manager.copy.max.bytes.per.second", ConfigOp::kSet, "700"});
+  ASSERT_THAT(cluster_.Alter(change), IsOk());
+  EXPECT_EQ(bucket_.rates.put, 700);
+  EXPECT_EQ(bucket_.rates.get, std::nullopt);
+  RunFor(5000);  // The broker stores a snapshot, and does not apply the command again.
+  cluster_.Kill(NodeId(2));
+  bucket_.rates = {};
+  cluster_.Start(NodeId(2));
+  ASSERT_TRUE(cluster_.RunUntil([&] { return cluster_.ready(NodeId(2)); }));
+  EXPECT_EQ(bucket_.rates.put, 700);
+}
+
 TEST_F(TieredClusterTest, TheEpochsOfRemoteRecordsAreKnown) {
   Start();
   Write(6);

@@ -151,6 +151,20 @@ TEST_F(DirectoryStoreTest, CancelEndsTheWaitsForTheRates) {
   EXPECT_THAT(Paths(), ElementsAre(".uploads", "k"));
 }
 
+TEST_F(DirectoryStoreTest, AHigherRateEndsTheWaitsForTheEarlierOne) {
+  const std::string text(100'000, 'x');
+  ASSERT_THAT(Put("k", text), IsOk());
+  store_->SetRates({.put = 1, .get = 1});
+  ASSERT_THAT(store_->Get("k", 0, text.size()), IsOk());
+  auto get = std::async(std::launch::async, [&] { return store_->Get("k", 0, 1); });
+  auto put = std::async(std::launch::async, [&] { return Put("other", text); });
+  EXPECT_EQ(get.wait_for(Millis(300)), std::future_status::timeout);
+  EXPECT_EQ(put.wait_for(Millis(0)), std::future_status::timeout);
+  store_->SetRates({});
+  EXPECT_THAT(get.get(), IsOk());
+  EXPECT_THAT(put.get(), IsOk());
+}
+
 TEST(TransferPaceTest, EachTransferDelaysTheNextAndIdleTimeIsNotSaved) {
   TransferPace pace(1000);
   const MonoTime now(std::chrono::hours(1));
