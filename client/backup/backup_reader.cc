@@ -83,7 +83,10 @@ absl::StatusOr<Bytes> ReadManifestBytes(const Location& location) {
   }
   const absl::StatusOr<File> file = File::Open(location.name + "/" + kManifestName, O_RDONLY);
   if (!file.ok()) {
-    return client::WithHint(file.status(), "Name a readable directory that `garam backup` wrote.");
+    return client::WithHint(file.status(),
+                            "Name a readable directory that `garam backup` wrote. To restore a "
+                            "tiered cluster, name its store's directory followed by the brokers' "
+                            "rsm.config.key.prefix.");
   }
   ASSIGN_OR_RETURN(const int64_t size, file->Size());
   ASSIGN_OR_RETURN(std::string bytes, file->Read(0, static_cast<size_t>(size)));

@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "client/backup/acl_plan.h"
 #include "client/backup/backup_reader.h"
 #include "client/backup/batches.h"
@@ -94,6 +95,26 @@ absl::Status CheckSameBackup(const Destination& destination, const std::vector<T
       "records.");
 }
 
+void WarnAboutConfigs(const Topic& topic, const Destination& destination, Meter& meter) {
+  if (destination.options().until_ms && TombstoneRetentionMs(topic)) {
+    meter.Warn(
+        fmt::format("topic {} is compacted, so a key may be missing, outdated or not deleted if "
+                    "its record at the time of --until was removed before a run saved it",
+                    topic.name));
+  }
+  const auto inherits_true = [&](const char* key) {
+    const auto value = topic.configs.find(key);
+    return value != topic.configs.end() && absl::EqualsIgnoreCase(value->second, "true") &&
+           !destination.options().overrides.contains(key);
+  };
+  if (inherits_true("remote.storage.enable") && inherits_true("remote.log.copy.disable")) {
+    meter.Warn(
+        fmt::format("topic {} has remote.log.copy.disable=true, so all of its records stay on the "
+                    "brokers' disks and none are uploaded",
+                    topic.name));
+  }
+}
+
 }  // namespace
 
 absl::StatusOr<RestoreSource> OpenBackup(const Location& location) {
@@ -116,13 +137,7 @@ absl::StatusOr<std::vector<Topic>> Restore(const RestoreSource& source,
     }
   }
   const std::vector<Topic>& topics = selected.topics;
-  for (const Topic& topic : topics) {
-    if (!destination.options().until_ms || !TombstoneRetentionMs(topic)) continue;
-    meter.Warn(
-        fmt::format("topic {} is compacted, so a key may be missing, outdated or not deleted if "
-                    "its record at the time of --until was removed before a run saved it",
-                    topic.name));
-  }
+  for (const Topic& topic : topics) WarnAboutConfigs(topic, destination, meter);
   RETURN_IF_ERROR(destination.Inspect(topics));
   const std::string state = StateChecksum(topics);
   if (destination.IsBeingOpened(topics)) {

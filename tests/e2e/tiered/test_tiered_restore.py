@@ -360,3 +360,18 @@ def test_backup_and_migration_copy_remote_records_through_delays_and_outages(mak
     garam(destination, "restore", tmp_path / "backup")
     for topic in "saved", "migrated":
         copies.assert_same(source, destination, topic)
+
+
+def test_a_restore_explains_a_missing_prefix_and_disabled_uploads(make_cluster, tmp_path):
+    root = tmp_path / "objects"
+    cluster = make_cluster(1, {**SETTINGS, "remote.log.storage.system.enable": "true", "rsm.config.dir": root,
+                               "rsm.config.key.prefix": "main/"}).start()
+    cluster.create_topic("frozen", 1, configs=TIERED)
+    write_segments(cluster, "frozen", 1)
+    garam(cluster, "config", "set", "--topic", "frozen", "remote.log.copy.disable=true", "local.retention.ms=-2")
+    await_snapshot(lambda: map(str, root.glob("main/*/cluster/[0-9]*")))
+    assert "rsm.config.key.prefix" in garam(cluster, "restore", root, code=1)
+    warning = "has remote.log.copy.disable=true"
+    assert f"topic kept {warning}" in garam(cluster, "restore", root / "main", "--rename", "frozen=kept")
+    assert warning not in garam(cluster, "restore", root / "main", "--rename", "frozen=uploaded",
+                                "--config", "remote.log.copy.disable=false")
