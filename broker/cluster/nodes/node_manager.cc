@@ -122,7 +122,7 @@ void NodeManager::SetCluster(std::string cluster_id, uint64_t formation_id) {
   options_.self.formation_id = formation_id;
   // Entry streams were refused until now. Setting their address again ends their backoff.
   for (const auto& [node, peer] : peers_) {
-    if (!peer.port_known) continue;
+    if (peer.streams.port == 0) continue;
     streams_->SetPeer({node, peer.streams.host, peer.dialled.control_port, peer.streams.port});
   }
 }
@@ -234,7 +234,9 @@ void NodeManager::SetReached(NodeId node, const NodeIdentity& peer, MonoTime ask
   claims_.OnReached(node, peer.incarnation, asked_at);
 }
 
+// The next handshake shows the node's stream port and incarnation again.
 void NodeManager::ForgetReached(NodeId node) {
+  if (const auto peer = peers_.find(node); peer != peers_.end()) peer->second.port_known = false;
   std::lock_guard lock(mutex_);
   claims_.Forget(node);
 }
@@ -362,7 +364,6 @@ void NodeManager::Tell(const raft::LivenessEvent& event) {
     case raft::LivenessEvent::Kind::kDown:
       LogWarn("node {} is down", event.node.value());
       SetLive(event.node, false);
-      peers_[event.node].port_known = false;  // The next handshake also shows the incarnation.
       ForgetReached(event.node);
       options_.on_event(event.node, NodeEvent::kDown);
       break;
@@ -371,7 +372,6 @@ void NodeManager::Tell(const raft::LivenessEvent& event) {
       options_.on_event(event.node, NodeEvent::kRestarted);
       exchange_.OnRestarted(event.node);
       SetLive(event.node, true);
-      peers_[event.node].port_known = false;
       ForgetReached(event.node);
       Probe(event.node);
       exchange_.FetchFullState(event.node);
