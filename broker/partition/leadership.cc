@@ -289,7 +289,11 @@ void Leadership::Reconfigure() {
   if (was_only_voter && core.configuration_index() > core.durable_index()) {
     return context_.replica.log().Flush();
   }
-  if (context_.replica.StepDownWithout(LostVoters())) return;
+  const std::set<NodeId> lost = LostVoters();
+  if (context_.replica.StepDownWithout(lost)) return;
+  // This broker has returned to its earlier data directory, and its registration will keep this
+  // replica. With a successor in the configuration, it could not be elected again.
+  if (lost.contains(core.self())) return;
   const bool committed = core.configuration_index() <= core.commit_index();
   if (raft::IsAsWanted(core.configuration(), wanted_)) {
     if (!committed) return;

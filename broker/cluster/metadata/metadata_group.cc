@@ -333,6 +333,8 @@ void MetadataGroup::Reconfigure() {
     if (committed) SayVoters();
     return;
   }
+  // A controller that has returned to its earlier data directory must not replace itself.
+  if (raft::LostVoters(core.configuration(), wanted).contains(core.self())) return;
   if (!LeaversWereTold()) return;
   std::optional<raft::Configuration> next =
       raft::NextConfiguration(core.configuration(), committed, wanted,
@@ -415,8 +417,7 @@ void MetadataGroup::ChooseWitnesses() {
   if (!proposed.ok()) LogDebug("cannot append to the metadata log: {}", proposed.ToString());
 }
 
-void MetadataGroup::Handle(std::string request,
-                           absl::AnyInvocable<void(absl::StatusOr<std::string>) &&> done) {
+void MetadataGroup::Handle(std::string request, ControllerAnswers::Done done) {
   absl::StatusOr<ControllerRequest> decoded = DecodeControllerRequest(request);
   if (const auto* fence = decoded.ok() ? std::get_if<FenceBrokers>(&*decoded) : nullptr) {
     // After a success, the caller repeats the request until this broker is the controller.
@@ -427,17 +428,37 @@ void MetadataGroup::Handle(std::string request,
     const absl::Status refused = decoded.ok() ? MovedAway() : decoded.status();
     return std::move(done)(EncodeControllerReply(refused));
   }
-  if (AwaitsBrokers(*decoded)) {
-    // The caller tries again after this error.
-    return std::move(done)(
-        EncodeControllerReply(MakeError(Errc::kNoController, "brokers are still joining")));
+  if (std::holds_alternative<RegisterBroker>(*decoded)) {
+    return RespondAfterQuorum(*std::move(decoded), std::move(done));
   }
-  if (WouldReplaceMajority(*decoded)) {
-    return std::move(done)(EncodeControllerReply(
-        MakeError(Errc::kNoController, "the other metadata voters are not a majority")));
+  Respond(*decoded, std::move(done));
+}
+
+// A registration that stays uncommitted could replace a data directory after its broker has
+// returned to it. All registrations wait here, so that those of one node keep their order.
+void MetadataGroup::RespondAfterQuorum(ControllerRequest request, ControllerAnswers::Done done) {
+  const absl::StatusOr<uint64_t> round = replica_.AskStillLeader();
+  if (!round.ok()) return std::move(done)(EncodeControllerReply(MovedAway()));
+  auto respond = [this, request = std::move(request),
+                  done = std::move(done)](absl::StatusOr<std::string> rejection) mutable {
+    if (!rejection.ok() || !rejection->empty()) return std::move(done)(std::move(rejection));
+    Respond(request, std::move(done));
+  };
+  answers_.Add({replica_.core().last_index(), *round, /*tell=*/false, "", std::move(respond)});
+  GiveAnswers();
+}
+
+void MetadataGroup::Respond(const ControllerRequest& request, ControllerAnswers::Done done) {
+  // The caller tries again after this error.
+  const auto postpone = [&done](const char* reason) {
+    std::move(done)(EncodeControllerReply(MakeError(Errc::kNoController, reason)));
+  };
+  if (AwaitsBrokers(request)) return postpone("brokers are still joining");
+  if (WouldReplaceMajority(request)) {
+    return postpone("the other available metadata voters are not a majority");
   }
   const LogIndex before = replica_.core().last_index();
-  const absl::StatusOr<ControllerReply> reply = Plan(*decoded);
+  const absl::StatusOr<ControllerReply> reply = Plan(request);
   // What was proposed is committed by a leader only. What was refused, or is so already, must not
   // be the word of one that has been replaced.
   uint64_t round = 0;
@@ -446,7 +467,7 @@ void MetadataGroup::Handle(std::string request,
     if (!asked.ok()) return std::move(done)(EncodeControllerReply(MovedAway()));
     round = *asked;
   }
-  const bool tell = round == 0 && IsSeen(*decoded);
+  const bool tell = round == 0 && IsSeen(request);
   // The answer waits for it: a new topic has its witness when it is used.
   if (tell) ChooseWitnesses();
   answers_.Add(

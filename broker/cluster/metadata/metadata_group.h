@@ -88,7 +88,7 @@ class MetadataGroup final : public ReplicaEvents {
   // A serialized controller request; answered once it is committed and, where people change
   // something, known by every live broker. kNoController when this broker does not lead group 0, or
   // does so but has not caught up yet.
-  void Handle(std::string request, absl::AnyInvocable<void(absl::StatusOr<std::string>) &&> done);
+  void Handle(std::string request, ControllerAnswers::Done done);
   // Whether this broker needs no connection to a node that its image does not have. While the group
   // has the node, it does: a leader tells the node that it was unregistered; and a follower that
   // was away may have an image from before the node came, which leads by now.
@@ -135,6 +135,8 @@ class MetadataGroup final : public ReplicaEvents {
   void Reconfigure();
   bool LeaversWereTold() const;
   void SayVoters();
+  void RespondAfterQuorum(ControllerRequest request, ControllerAnswers::Done done);
+  void Respond(const ControllerRequest& request, ControllerAnswers::Done done);
   bool AwaitsBrokers(const ControllerRequest& request) const;
   absl::StatusOr<ControllerReply> Plan(const ControllerRequest& request);
   // metadata_group_recovery.cc

@@ -99,6 +99,10 @@ void MetadataGroup::ContinueRecovery() {
     if (!plan.error.ok()) LogWarn("{}", std::string(plan.error.message()));
     return propose_all(std::move(plan.commands), what);
   };
+  if (!propose_all(recovery_watch_.KeepReturned(*planned_),
+                   "keeping the replicas of data directories that have returned")) {
+    return;
+  }
   if (!propose_plan(recovery_watch_.RemoveFenced(*planned_, view),
                     "removing the replicas of lost brokers")) {
     return;

@@ -26,6 +26,13 @@ bool HasFenced(const MetadataImage& image, const PartitionImage& partition) {
          std::ranges::any_of(partition.target, is_fenced);
 }
 
+// Whether the target has a new replica in a data directory that has a current one.
+bool ReplacesOwnReplica(const PartitionImage& partition) {
+  return std::ranges::any_of(partition.target, [&partition](const ReplicaImage& replica) {
+    return partition.Find(replica.node, replica.incarnation)->since != replica.since;
+  });
+}
+
 // Those of `replicas` whose brokers still have the same data directories.
 std::vector<ReplicaImage> Existing(const MetadataImage& image, std::vector<ReplicaImage> replicas) {
   std::erase_if(replicas, [&image](const auto& replica) { return !image.HasDirectoryOf(replica); });
@@ -146,6 +153,20 @@ void RecoveryWatch::Add(const GroupPlace& place, absl::StatusOr<std::string> com
                            absl::StrCat("cannot recover partition ", place.topic->name, "-",
                                         place.partition, ": ", command.status().message()));
   }
+}
+
+std::vector<std::string> RecoveryWatch::KeepReturned(const MetadataImage& image) {
+  std::vector<std::string> commands;
+  if (returned_for_ == image.members_index()) return commands;
+  image.ForEachTopic([&commands](const std::shared_ptr<const TopicImage>& topic) {
+    for (const PartitionImage& partition : topic->partitions) {
+      if (commands.size() == kCommandsMax) return;
+      // Applying the command gives each data directory the replica that it already has.
+      if (ReplacesOwnReplica(partition)) commands.push_back(Redirect(partition, partition.target));
+    }
+  });
+  if (commands.empty()) returned_for_ = image.members_index();
+  return commands;
 }
 
 RecoveryWatch::Plan RecoveryWatch::RemoveFenced(const MetadataImage& image,

@@ -37,6 +37,9 @@ class RecoveryWatch {
     absl::Status error{};
   };
 
+  // Cancels the replacement of the replicas whose broker has registered another data directory and
+  // then theirs again. The broker runs the replica that it has, so the new one would never join.
+  std::vector<std::string> KeepReturned(const MetadataImage& image);
   // Removes the replicas of fenced brokers. A partition that has a leader moves to its remaining
   // replicas; any other restarts from its best one.
   Plan RemoveFenced(const MetadataImage& image, const ReplicaView& view);
@@ -56,6 +59,7 @@ class RecoveryWatch {
   std::set<RaftGroupId> failed_;         // The partitions whose last planning has failed.
   size_t fenced_count_ = 0;              // When `with_fenced_` was filled.
   std::deque<RaftGroupId> with_fenced_;  // The partitions that may still have a fenced replica.
+  LogIndex returned_for_;  // The image's members_index when KeepReturned last found nothing.
   // The applied index and the available brokers when RestoreReplicas last ran.
   std::pair<LogIndex, std::set<NodeId>> restored_for_;
 };

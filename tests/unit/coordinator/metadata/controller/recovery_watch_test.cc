@@ -25,6 +25,7 @@ class RecoveryWatchTest : public RecoveryFixture {
   }
   size_t RemoveFenced() { return ApplyAll(watch_.RemoveFenced(*image_, View())); }
   size_t RestoreReplicas() { return ApplyAll(watch_.RestoreReplicas(*image_, live_, random_)); }
+  size_t KeepReturned() { return ApplyAll(watch_.KeepReturned(*image_)); }
   size_t ElectUncleanly() { return ApplyAll(watch_.ElectUncleanly(*image_, {group_}, View())); }
 
   RecoveryWatch watch_;
@@ -93,6 +94,46 @@ TEST_F(RecoveryWatchTest, AnUncleanElectionReportsAPlanningError) {
   Report(group_, 3, std::numeric_limits<int32_t>::max(), 10);
   EXPECT_THAT(watch_.ElectUncleanly(*image_, {group_}, View()).error,
               FailsWith(Errc::kInvalidRequest));
+}
+
+TEST_F(RecoveryWatchTest, ADataDirectoryThatReturnsKeepsItsReplica) {
+  const std::vector<ReplicaImage> replicas = partition().replicas;
+  Stop({2});
+  Rejoin(2);
+  EXPECT_EQ(KeepReturned(), 0U);
+  Stop({2});
+  Register(BrokerOf(2));
+  const LogIndex wish = partition().wish;
+  EXPECT_EQ(KeepReturned(), 1U);
+  EXPECT_EQ(partition().target, replicas);
+  EXPECT_THAT(partition().leaving, testing::IsEmpty());
+  EXPECT_GT(partition().wish, wish);
+  EXPECT_EQ(KeepReturned(), 0U);
+}
+
+TEST_F(RecoveryWatchTest, ADataDirectoryThatReturnsAfterItsReplacementGetsANewReplica) {
+  Stop({2});
+  Rejoin(2);
+  Arrive();
+  Stop({2});
+  Register(BrokerOf(2));
+  EXPECT_EQ(KeepReturned(), 0U);
+  EXPECT_EQ(partition().target[1].since, image_->applied_index());
+}
+
+TEST_F(RecoveryWatchTest, ReturnedReplicasAreKeptInSeveralCalls) {
+  TopicSpec spec{.name = "many"};
+  for (size_t i = 0; i < RecoveryWatch::kCommandsMax; ++i) {
+    spec.assignments.push_back({.partition = static_cast<int32_t>(i), .replicas = Ids({2})});
+  }
+  Create(spec);
+  Stop({2});
+  Rejoin(2);
+  Stop({2});
+  Register(BrokerOf(2));
+  EXPECT_EQ(KeepReturned(), RecoveryWatch::kCommandsMax);
+  EXPECT_EQ(KeepReturned(), 1U);
+  EXPECT_EQ(KeepReturned(), 0U);
 }
 
 TEST_F(RecoveryWatchTest, ANewControllerContinuesTheWork) {
