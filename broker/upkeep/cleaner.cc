@@ -33,6 +33,12 @@ Cleaner::Cleaner(const Sweep::Env& env, const CleanerSettings& settings, Random&
   Rest();
 }
 
+void Cleaner::SetSettings(const CleanerSettings& settings) {
+  if (std::exchange(settings_, settings).backoff <= settings.backoff) return;
+  sweep_.CancelStep();
+  Rest();
+}
+
 void Cleaner::Rest() { sweep_.StepAt(sweep_.now() + std::max(settings_.backoff, kRestMin)); }
 
 void Cleaner::Look() {

@@ -47,8 +47,8 @@ class Cleaner {
   Cleaner(const Sweep::Env& env, const CleanerSettings& settings, Random& random,
           CleanerCounts& counts);
 
-  // From the next pass on.
-  void SetSettings(const CleanerSettings& settings) { settings_ = settings; }
+  // They apply from the next pass on. A shorter backoff also replaces the running one.
+  void SetSettings(const CleanerSettings& settings);
 
  private:
   struct Offered {

@@ -46,8 +46,9 @@ class Sweep {
 
   // Schedules the next step for about `when`, unless a step is already scheduled.
   void StepAt(MonoTime when);
+  void CancelStep() { next_.Cancel(); }
 
-  // The same once the broker's budget allows `bytes` of background work.
+  // As StepAt, once the broker's budget allows `bytes` of background work.
   void StepAfterWork(BackgroundWork work, size_t bytes, MonoTime when) {
     env_.background.Run({work, bytes, lifetime_.token(), [this, when] { StepAt(when); }});
   }

@@ -97,6 +97,22 @@ class CompactionClusterTest : public ::testing::Test {
   std::map<std::string, std::string> values_;
 };
 
+TEST_F(CompactionClusterTest, AShorterDynamicBackoffAppliesAtOnceAndAfterARestart) {
+  const auto restart = [this] {
+    cluster_.PowerLoss();
+    cluster_.StartAll();
+  };
+  cluster_.adjust = [](BrokerConfig& config) { config.cleaner.backoff = std::chrono::hours(1); };
+  CreateTopic();
+  restart();
+  Write(12);
+  ASSERT_TRUE(cluster_.Alter({.edits = {{"log.cleaner.backoff.ms", ConfigOp::kSet, "100"}}}).ok());
+  EXPECT_TRUE(Await([this] { return Compacted(NodeId(1)); }));
+  restart();
+  Write(12);
+  EXPECT_TRUE(Await([this] { return Compacted(NodeId(1)); }));
+}
+
 // It would have replaced a value that counts.
 TEST_F(CompactionClusterTest, WhatWasAbortedGoesAndReplacesNothing) {
   CreateTopic();
