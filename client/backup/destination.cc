@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "client/backup/batches.h"
 #include "client/backup/plan.h"
 #include "client/backup/share_groups.h"
@@ -287,6 +288,11 @@ std::string Destination::ConfigOf(const Topic& topic, const std::string& key) co
   const TopicConfigs& configs = existing_.at(topic.name);
   if (configs.own.contains(key)) return configs.own.at(key);
   return configs.defaults.contains(key) ? configs.defaults.at(key) : "";
+}
+
+bool Destination::HasUploadsDisabled(const Topic& topic) const {
+  return absl::EqualsIgnoreCase(ConfigOf(topic, kTieringConfig), "true") &&
+         absl::EqualsIgnoreCase(ConfigOf(topic, "remote.log.copy.disable"), "true");
 }
 
 bool Destination::Compacts(const Topic& topic) const {

@@ -74,6 +74,8 @@ class Destination {
   absl::StatusOr<Positions> Prepare(const std::vector<Topic>& topics);
   // Whether the cluster compacts a prepared topic.
   bool Compacts(const Topic& topic) const;
+  // Whether a prepared topic is tiered, but has remote.log.copy.disable.
+  bool HasUploadsDisabled(const Topic& topic) const;
   // The time from which the retention of a prepared topic keeps all records.
   int64_t RetainedSinceMs(const Topic& topic) const;
 

@@ -6,7 +6,6 @@
 #include <set>
 #include <utility>
 
-#include "absl/strings/match.h"
 #include "client/backup/acl_plan.h"
 #include "client/backup/backup_reader.h"
 #include "client/backup/batches.h"
@@ -95,24 +94,12 @@ absl::Status CheckSameBackup(const Destination& destination, const std::vector<T
       "records.");
 }
 
-void WarnAboutConfigs(const Topic& topic, const Destination& destination, Meter& meter) {
-  if (destination.options().until_ms && TombstoneRetentionMs(topic)) {
-    meter.Warn(
-        fmt::format("topic {} is compacted, so a key may be missing, outdated or not deleted if "
-                    "its record at the time of --until was removed before a run saved it",
-                    topic.name));
-  }
-  const auto inherits_true = [&](const char* key) {
-    const auto value = topic.configs.find(key);
-    return value != topic.configs.end() && absl::EqualsIgnoreCase(value->second, "true") &&
-           !destination.options().overrides.contains(key);
-  };
-  if (inherits_true("remote.storage.enable") && inherits_true("remote.log.copy.disable")) {
-    meter.Warn(
-        fmt::format("topic {} has remote.log.copy.disable=true, so all of its records stay on the "
-                    "brokers' disks and none are uploaded",
-                    topic.name));
-  }
+void WarnIfNotUploaded(const Topic& topic, const Destination& destination, Meter& meter) {
+  if (!destination.HasUploadsDisabled(topic)) return;
+  meter.Warn(
+      fmt::format("topic {} has remote.log.copy.disable=true, so all of its records stay on the "
+                  "brokers' disks and none are uploaded",
+                  topic.name));
 }
 
 }  // namespace
@@ -137,7 +124,13 @@ absl::StatusOr<std::vector<Topic>> Restore(const RestoreSource& source,
     }
   }
   const std::vector<Topic>& topics = selected.topics;
-  for (const Topic& topic : topics) WarnAboutConfigs(topic, destination, meter);
+  for (const Topic& topic : topics) {
+    if (!destination.options().until_ms || !TombstoneRetentionMs(topic)) continue;
+    meter.Warn(
+        fmt::format("topic {} is compacted, so a key may be missing, outdated or not deleted if "
+                    "its record at the time of --until was removed before a run saved it",
+                    topic.name));
+  }
   RETURN_IF_ERROR(destination.Inspect(topics));
   const std::string state = StateChecksum(topics);
   if (destination.IsBeingOpened(topics)) {
@@ -146,6 +139,7 @@ absl::StatusOr<std::vector<Topic>> Restore(const RestoreSource& source,
     return topics;
   }
   ASSIGN_OR_RETURN(Positions positions, destination.Prepare(topics));
+  for (const Topic& topic : topics) WarnIfNotUploaded(topic, destination, meter);
   meter.Expect(topics, positions);
   std::set<std::pair<size_t, int32_t>> past_until;
   const auto is_wanted = [&](const Chunk& chunk) {

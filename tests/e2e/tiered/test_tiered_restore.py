@@ -372,6 +372,7 @@ def test_a_restore_explains_a_missing_prefix_and_disabled_uploads(make_cluster, 
     await_snapshot(lambda: map(str, root.glob("main/*/cluster/[0-9]*")))
     assert "rsm.config.key.prefix" in garam(cluster, "restore", root, code=1)
     warning = "has remote.log.copy.disable=true"
-    assert f"topic kept {warning}" in garam(cluster, "restore", root / "main", "--rename", "frozen=kept")
+    assert f"topic kept {warning}" in garam(cluster, "restore", root / "main", "--rename", "frozen=kept",
+                                            "--config", "remote.storage.enable=true")
     assert warning not in garam(cluster, "restore", root / "main", "--rename", "frozen=uploaded",
                                 "--config", "remote.log.copy.disable=false")
