@@ -138,6 +138,8 @@ PartitionSet::Options BrokerCore::SetOptions() {
           [this](const LeaderState& state) { cluster_.Announce(state); },
           [this](RaftGroupId group) { cluster_.Forget(group); },
           [this](RaftGroupId group) {
+            // The closed replica may have been the leader, and have no successor.
+            cluster_.leaders().Resign(config_.node_id, group, cluster_.leaders().Get(group).term);
             if (!stopping_) partitions_->Reconcile(group);
           },
           [this](RaftGroupId group, LogIndex wish) {

@@ -101,13 +101,29 @@ void PartitionSet::ReconcilePartition(const TopicImage& topic, int32_t index,
   ForgetLeft(partition.group, here);
   if (here == nullptr || IsAnother(partition.group, *here)) {
     const bool inherits = here != nullptr && InheritsLog(partition, *here);
-    const Leave moved = options_.has_controller() ? Leave::kMoved : Leave::kStranded;
+    const bool is_kept = !options_.has_controller() || MayBeOnlyCopy(partition, here);
+    const Leave moved = is_kept ? Leave::kStranded : Leave::kMoved;
     GiveUp(partition.group, inherits ? Leave::kRecovered : moved);
-  } else if (Redirect(partition)) {
+  } else if (Redirect(partition, *here)) {
     Configure(partition.group, config);
   } else {
     AddPartition(topic, index, *here, config);
   }
+}
+
+// Whether the metadata has dropped this broker's replica without waiting for a copy of it. The
+// registration of another data directory does that to a target, which may already be the leader.
+// So does a recovery while that directory is registered. `here` is the next replica, or null.
+bool PartitionSet::MayBeOnlyCopy(const PartitionImage& partition, const ReplicaImage* here) const {
+  const BrokerImage* const registered = image_->FindNode(options_.self);
+  const bool is_replaced =
+      here != nullptr || (registered != nullptr && registered->incarnation != options_.incarnation);
+  if (!is_replaced) return false;
+  std::lock_guard lock(mutex_);
+  const auto found = entries_.find(partition.group);
+  if (found == entries_.end() || found->second.is_leaving()) return false;
+  const Entry& entry = found->second;
+  return !entry.is_current || (partition.recovery && partition.recovery->index > entry.since);
 }
 
 // A replica that is not open yet is closed once it is.
@@ -146,11 +162,12 @@ bool PartitionSet::IsAnother(RaftGroupId group, const ReplicaImage& here) const 
   return found != entries_.end() && found->second.since != here.since;
 }
 
-bool PartitionSet::Redirect(const PartitionImage& image) {
+bool PartitionSet::Redirect(const PartitionImage& image, const ReplicaImage& here) {
   std::lock_guard lock(mutex_);
   auto found = entries_.find(image.group);
   if (found == entries_.end()) return false;
   Entry& entry = found->second;
+  entry.is_current = std::ranges::contains(image.replicas, here);
   raft::WantedMembers wanted = WantedBy(image);
   if (entry.wanted == wanted && entry.replication_factor == image.replicas.size()) return true;
   entry.wanted = wanted;
@@ -202,6 +219,7 @@ void PartitionSet::AddPartition(const TopicImage& topic, int32_t index, const Re
     entry.identity = opening.identity;
     entry.config = config;
     entry.since = here.since;
+    entry.is_current = std::ranges::contains(image.replicas, here);
     entry.wanted = WantedBy(image);
     entry.replication_factor = image.replicas.size();
     entry.preferred = image.replicas.front().node;

@@ -136,6 +136,7 @@ class PartitionSet {
     raft::WantedMembers wanted;                 // As the partition was told.
     NodeId preferred = kNoNode;                 // The same.
     size_t replication_factor = 0;              // The same.
+    bool is_current = false;                    // It is in `replicas`, and not only in a target.
     Opened opened = Opened::kNotYet;
     Departure departure = Departure::kNone;
     Leave why = Leave::kDeleted;
@@ -146,6 +147,7 @@ class PartitionSet {
   void ReconcileTopic(const TopicImage* before, const TopicImage* topic);
   void ReconcilePartition(const TopicImage& topic, int32_t index,
                           const std::shared_ptr<const TopicConfig>& config);
+  bool MayBeOnlyCopy(const PartitionImage& partition, const ReplicaImage* here) const;
   void GiveUp(RaftGroupId group, Leave why);
   void AddPartition(const TopicImage& topic, int32_t index, const ReplicaImage& here,
                     const std::shared_ptr<const TopicConfig>& config);
@@ -157,7 +159,7 @@ class PartitionSet {
   // Whether what is open of the group is a replica that has left since.
   bool IsAnother(RaftGroupId group, const ReplicaImage& here) const;
   // Tells a partition that is here where it is to go; false when it is not here.
-  bool Redirect(const PartitionImage& image);
+  bool Redirect(const PartitionImage& image, const ReplicaImage& here);
   void Tell(const Entry& entry);
   DataPartition::Events EventsOf(LogIndex since);
   void QueueOpen(Opening opening);

@@ -1,30 +1,17 @@
 """Voters return with empty data directories, while other brokers still have the cluster's data."""
 import shutil
-import signal
 
 import pytest
 
-from support import garam_tools, kcat
+from support import garam_tools
 from support.cluster import await_line, eventually, refusal
 from support.layouts import health, with_controllers
+from support.one_partition import address, assert_whole, read, write
 from support.releases import broker_of
-from tools.cluster.ports import HOST
 
 FIXED_ID = {"garam.cluster.id": "AAECAwQFBgcICQoLDA0ODw"}
 VOTERS = "controller.quorum.voters"
 TWO_CLUSTERS = "belong to two clusters that were formed separately"
-
-
-def address(broker):
-    return f"{HOST}:{broker.port}"
-
-
-def write(broker, value):
-    kcat.produce(address(broker), "orders", f"{value}\n".encode(), "-X", "acks=all")
-
-
-def read(broker):
-    return kcat.consume(address(broker), "orders", "%s\n")
 
 
 def empty(nodes):
@@ -37,12 +24,6 @@ def empty(nodes):
 def recover(broker, lost):
     words = ["recover", "--lost", ",".join(str(node.node) for node in lost), "--yes", "--brokers", address(broker)]
     eventually(lambda: garam_tools.run_words("cluster", words).code == 0, 30, "a recovery", pause=0.2)
-
-
-def assert_whole(broker):
-    assert health(broker, "--wait", "60").code == 0
-    write(broker, "after")
-    assert read(broker) == ["before", "after"]
 
 
 def recovered_pair(make_cluster, settings):
@@ -304,83 +285,3 @@ def test_data_without_its_identity_is_refused(make_cluster, tmp_path):
     (broker.data / "node.identity").unlink()
     assert "but no node.identity" in refusal(broker)
     assert "but no node.identity" in refusal(broker, **{"log.dirs": f"{tmp_path / 'new'},{broker.data}"})
-
-
-def start_without_directories(brokers, tmp_path):
-    """The other directories join the cluster, but cannot register. The brokers are down afterwards."""
-    for broker in brokers:
-        broker.kill()
-        broker.log.unlink()
-    for broker in brokers:
-        broker.start(**{"log.dirs": tmp_path / f"wrong-{broker.node}"})
-    for broker in brokers:
-        await_line(broker, "waiting for a controller")
-    for broker in brokers:
-        broker.kill()
-        broker.log.unlink()
-
-
-def create_on(broker, topic, assignment):
-    words = ["--bootstrap-server", address(broker), "--create", "--topic", topic, "--replica-assignment", assignment,
-             "--config", "min.insync.replicas=1"]
-    assert garam_tools.run_words("kafka-topics", words).code == 0
-
-
-def controller_and_followers(cluster):
-    controller = cluster[cluster.metadata().controller]
-    return controller, [broker for broker in cluster.running() if broker is not controller]
-
-
-@pytest.mark.parametrize("count", [2, 3])
-def test_voters_return_to_their_directories_after_an_immediate_start_without_them(make_cluster, tmp_path, count):
-    cluster = make_cluster(count).start()
-    cluster.create_topic("orders", 1, count)
-    write(cluster[1], "before")
-    survivor, others = controller_and_followers(cluster)
-    start_without_directories(others, tmp_path)
-    for broker in others:
-        broker.start()
-    assert_whole(survivor)
-
-
-def test_a_voter_returns_to_its_directory_after_another_voter_has_become_silent(make_cluster, tmp_path):
-    cluster = make_cluster(3).start()
-    cluster.create_topic("orders", 1, 3)
-    write(cluster[1], "before")
-    _, prepared = controller_and_followers(cluster)
-    start_without_directories(prepared, tmp_path)
-    for broker in prepared:
-        broker.start()
-    assert health(cluster[1], "--wait", "60").code == 0
-    controller, others = controller_and_followers(cluster)
-    returning, silent = sorted(others, key=lambda broker: broker not in prepared)
-    silent.signal(signal.SIGSTOP)
-    start_without_directories([returning], tmp_path)
-    silent.kill()
-    returning.start()
-    await_line(returning, "garamd ready")
-    create_on(controller, "new", f"{controller.node}:{returning.node}")
-    write(controller, "after")
-    assert read(controller) == ["before", "after"]
-
-
-@pytest.mark.parametrize("assignment", ["2", "1:2:4"], ids=["only-replica", "no-majority"])
-def test_a_directory_that_returns_before_its_partition_is_rebuilt_keeps_its_replica(make_cluster, tmp_path, assignment):
-    cluster = make_cluster(3)
-    cluster.add(4)
-    create_on(cluster.start()[1], "orders", assignment)
-    cluster.wait_whole("orders")
-    write(cluster[1], "before")
-    for node in 4, 2:
-        cluster[node].kill()
-    cluster[2].log.unlink()
-    cluster[2].start(**{"log.dirs": tmp_path / "wrong"})
-    await_line(cluster[2], "garamd ready")
-    for node in 2, 4:
-        cluster[node].kill()
-        cluster[node].start()
-    cluster.wait_ready()
-    cluster.wait_whole("orders")
-    assert_whole(cluster[1])
-    cluster[4].kill()
-    write(cluster[1], "needs broker 2")
