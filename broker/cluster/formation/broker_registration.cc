@@ -41,6 +41,7 @@ void BrokerRegistration::Register() {
 void BrokerRegistration::OnReply(const absl::Status& status) {
   registering_ = false;
   caught_up_once_ = caught_up_once_ || status.ok();
+  is_registered_ = status.ok();
   if (status.ok() && !stopping_) options_.on_caught_up();
   if (status.ok() || stopping_) return MaybeBecomeReady();
   const Errc errc = ErrcOf(status);
@@ -52,10 +53,10 @@ void BrokerRegistration::OnReply(const absl::Status& status) {
 }
 
 void BrokerRegistration::WarnIfUnregistered(const MetadataImage& image) {
-  // A new broker also applies the commands that concerned earlier brokers with its node.id.
+  // Until its registration, a broker applies commands that concerned earlier ones with its node.id.
   const BrokerImage* const found = image.FindNode(options_.self.node);
   const bool registered = found != nullptr && found->incarnation == options_.self.incarnation;
-  if (std::exchange(was_registered_, registered) && !registered) {
+  if (!registered && std::exchange(is_registered_, false)) {
     LogWarn("this broker has been unregistered: it serves no clients until it is restarted");
   }
 }

@@ -72,7 +72,7 @@ class BrokerRegistration {
   std::atomic<bool> caught_up_once_ = false;
   std::atomic<bool> has_timed_out_ = false;
   bool registering_ = false;
-  bool was_registered_ = false;  // In the image last passed to WarnIfUnregistered.
+  bool is_registered_ = false;  // The controller has accepted it, and no later image lacks it.
   LoneCheck lone_check_ = LoneCheck::kNotStarted;
 };
 

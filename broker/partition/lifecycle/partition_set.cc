@@ -111,19 +111,19 @@ void PartitionSet::ReconcilePartition(const TopicImage& topic, int32_t index,
   }
 }
 
-// Whether the metadata has dropped this broker's replica without waiting for a copy of it. The
-// registration of another data directory does that to a target, which may already be the leader.
-// So does a recovery while that directory is registered. `here` is the next replica, or null.
+// Whether the metadata has dropped this broker's replica without waiting for a copy of it. A
+// recovery does that. So does the registration of another data directory to a target, which may
+// already be the leader. `here` is the next replica, or null.
 bool PartitionSet::MayBeOnlyCopy(const PartitionImage& partition, const ReplicaImage* here) const {
-  const BrokerImage* const registered = image_->FindNode(options_.self);
-  const bool is_replaced =
-      here != nullptr || (registered != nullptr && registered->incarnation != options_.incarnation);
-  if (!is_replaced) return false;
   std::lock_guard lock(mutex_);
   const auto found = entries_.find(partition.group);
   if (found == entries_.end() || found->second.is_leaving()) return false;
   const Entry& entry = found->second;
-  return !entry.is_current || (partition.recovery && partition.recovery->index > entry.since);
+  if (partition.recovery && partition.recovery->index > entry.since) return true;
+  const BrokerImage* const registered = image_->FindNode(options_.self);
+  const bool is_replaced =
+      here != nullptr || (registered != nullptr && registered->incarnation != options_.incarnation);
+  return is_replaced && !entry.is_current;
 }
 
 // A replica that is not open yet is closed once it is.

@@ -6,6 +6,7 @@ import pytest
 
 from support import garam_tools
 from support.cluster import await_line, eventually
+from support.copies import garam
 from support.layouts import health, with_controllers
 from support.one_partition import address, assert_whole, read, write
 
@@ -97,6 +98,19 @@ def start_on(broker, directory):
     await_line(broker, "garamd ready")
 
 
+def recover(broker, *options):
+    words = ["recover", *options, "--yes", "--brokers", address(broker)]
+    eventually(lambda: garam_tools.run_words("cluster", words).code == 0, 30, "a recovery", pause=0.2)
+
+
+def move_to(broker, tmp_path, node, *options):
+    plan = tmp_path / "plan.json"
+    plan.write_text(json.dumps({"version": 1, "partitions": [{"topic": "orders", "partition": 0, "replicas": [node]}]}))
+    moved = garam_tools.call("kafka-reassign-partitions", address(broker), "--execute", "--reassignment-json-file", plan,
+                             *options)
+    assert moved.code == 0, moved
+
+
 def kept_logs(broker):
     return b"".join(path.read_bytes() for path in broker.data.glob("orders-0.*.moved_*/*.log"))
 
@@ -105,16 +119,32 @@ def test_a_directory_that_returns_after_an_empty_start_keeps_the_files(make_clus
     cluster = make_cluster(3).start()
     create_on(cluster[1], "orders", "2")
     write(cluster[1], "before")
+    cluster[2].kill()
+    create_on(cluster[1], "meanwhile", "1")
     start_on(cluster[2], tmp_path / "wrong")
-    words = ["recover", "--allow-empty", "--yes", "--brokers", address(cluster[1])]
-    eventually(lambda: garam_tools.run_words("cluster", words).code == 0, 30, "a recovery", pause=0.2)
+    recover(cluster[1], "--allow-empty")
     write(cluster[1], "after")
     start_on(cluster[2], cluster[2].data)
     eventually(lambda: b"before" in kept_logs(cluster[2]))
     eventually(lambda: cluster.leaders("orders", node=1)[0] == -1, what="the partition is offline")
+    assert "has been unregistered" not in cluster[2].log_text()
     start_on(cluster[2], tmp_path / "wrong")
     assert health(cluster[1], "--wait", "60").code == 0
     assert read(cluster[1]) == ["after"]
+
+
+def test_a_directory_that_returns_to_a_metadata_snapshot_keeps_the_files(make_cluster, tmp_path):
+    cluster = make_cluster(3, {"garam.metadata.segment.bytes": 65536}).start()
+    create_on(cluster[1], "orders", "2")
+    write(cluster[1], "before")
+    start_on(cluster[2], tmp_path / "wrong")
+    recover(cluster[1], "--allow-empty")
+    move_to(cluster[1], tmp_path, 1)
+    eventually(lambda: cluster.replicas("orders") == [[1]])
+    for number in range(12):
+        garam(cluster, "config", "set", "--broker", 1, f"padding={number}{'x' * 30_000}")
+    start_on(cluster[2], cluster[2].data)
+    eventually(lambda: b"before" in kept_logs(cluster[2]))
 
 
 @pytest.mark.extended
@@ -128,10 +158,7 @@ def test_a_directory_that_returns_keeps_the_files_of_an_unfinished_reassignment(
     create_on(cluster[1], "orders", "1")
     for _ in range(12):
         write(cluster[1], "x" * 500_000)
-    plan = tmp_path / "plan.json"
-    plan.write_text(json.dumps({"version": 1, "partitions": [{"topic": "orders", "partition": 0, "replicas": [2]}]}))
-    garam_tools.call("kafka-reassign-partitions", address(cluster[1]), "--execute", "--reassignment-json-file", plan,
-                     "--throttle", "700000")
+    move_to(cluster[1], tmp_path, 2, "--throttle", "700000")
     eventually(lambda: any(cluster[2].data.glob("orders-0.*/*.log")), what="the copy has begun")
     controller.kill()
     eventually(lambda: cluster.leaders("orders", node=2)[0] == 2, 60)
@@ -142,7 +169,6 @@ def test_a_directory_that_returns_keeps_the_files_of_an_unfinished_reassignment(
     start_on(cluster[2], cluster[2].data)
     eventually(lambda: b"only on broker 2" in kept_logs(cluster[2]))
     eventually(lambda: cluster.leaders("orders", node=1)[0] == -1, what="the closed replica is not the leader")
-    words = ["recover", "--yes", "--brokers", address(cluster[1])]
-    eventually(lambda: garam_tools.run_words("cluster", words).code == 0, 30, "a recovery", pause=0.2)
+    recover(cluster[1])
     assert health(cluster[1], "--wait", "60").code == 0
     assert len(read(cluster[1])) == 12
