@@ -106,8 +106,8 @@ def recover(broker, *options):
 def move_to(broker, tmp_path, node, *options):
     plan = tmp_path / "plan.json"
     plan.write_text(json.dumps({"version": 1, "partitions": [{"topic": "orders", "partition": 0, "replicas": [node]}]}))
-    moved = garam_tools.call("kafka-reassign-partitions", address(broker), "--execute", "--reassignment-json-file", plan,
-                             *options)
+    moved = garam_tools.call("kafka-reassign-partitions", address(broker), "--execute", "--reassignment-json-file",
+                             plan, *options)
     assert moved.code == 0, moved
 
 
