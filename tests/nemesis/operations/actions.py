@@ -104,6 +104,7 @@ class Operator:
                 move = {"topic": step.subject, "partition": 0, "replicas": step.nodes}
                 (site.directory / "moves.json").write_text(json.dumps({"version": 1, "partitions": [move]}))
                 site.run_under_load(f"{REASSIGN} --execute --additional {f'--throttle {THROTTLE_BYTES}' * step.slowly}")
+                self.repairs.is_throttled |= step.slowly
             case "cancel":
                 site.run_under_load(f"{REASSIGN} --cancel")
             case "create":

@@ -23,6 +23,7 @@ class Repairs:
         self.survivors: set[int] = set()  # The brokers that know of the last recovery, and that every node knows.
         self.emptied: set[int] = set()  # The nodes that were emptied or added since the cluster was last healthy.
         self.has_elected = False
+        self.is_throttled = False
 
     def wipe(self, number: int) -> None:
         self.site.kill([number])
@@ -143,9 +144,19 @@ class Repairs:
         for _ in looks(HEAL_SECONDS, 1.5):
             if not (problems := self._problems()):
                 return None, problems
-            if time.monotonic() - began > ADVICE_SECONDS * PATIENCE and (step := advice.named_in(problems)):
+            if time.monotonic() - began <= ADVICE_SECONDS * PATIENCE:
+                continue
+            if step := advice.named_in(problems):
                 return step, problems
+            if self.is_throttled:
+                self._raise_throttles()
         raise GaveUp(f"the cluster does not heal, and names no step: {problems}")
+
+    def _raise_throttles(self) -> None:
+        """A reassignment's throttle also applies to a later rebuild, and is below the clients' rate."""
+        rates = " ".join(f"{side}.replication.throttled.rate=1000000000" for side in ("leader", "follower"))
+        self.is_throttled = not all(self.site.run(f"garam config set --broker {node.node} {rates}").ok
+                                    for node in self.site.nodes.brokers())
 
     def _problems(self) -> advice.Problems:
         site = self.site
