@@ -146,6 +146,7 @@ PartitionSet::Options BrokerCore::SetOptions() {
             env_.executors[0]->Post(
                 [this, group, wish] { cluster_.ReportMembersReached(group, wish); });
           },
+          [this](NodeId node) { return cluster_.IncarnationOf(node); },
           [this](RaftGroupId group, const absl::Status& status) {
             cluster_.leaders().SetFailed(config_.node_id, group, AppendFailureOf(status));
           },

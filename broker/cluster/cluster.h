@@ -140,6 +140,7 @@ class Cluster {
   }
   ReplicaView replica_view() const;
   std::set<NodeId> available_nodes() const { return metadata_.AvailableNodes(); }
+  Incarnation IncarnationOf(NodeId node) const { return nodes_.IncarnationOf(node); }
   std::string Problem() const;  // See Broker::cluster_problem.
   std::string CatchUpProblem() const { return catch_up_.Problem(); }
   const DegradationWatch& degradation() const { return degradation_; }

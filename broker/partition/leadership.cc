@@ -20,22 +20,7 @@ constexpr Duration kTransferWaitMax = Millis(300);
 constexpr Duration kElectionWaitMax = Millis(1000);
 // If a timer is later than this, this process was paused.
 constexpr Duration kOwnPauseMax = Millis(200);
-
-// While a witness counts in place of an excluded replica, it must acknowledge each new
-// configuration. If it is down, hangs or has lost its state, the Raft group keeps working with the
-// current configuration but would stall with a new one.
-bool WitnessesCanAgree(const raft::Core& core, const raft::Configuration& next,
-                       const raft::WantedMembers& wanted) {
-  if (!next.has_excluded()) return true;
-  for (const std::optional<raft::WitnessSeat>& seat : {next.witness, next.outgoing_witness}) {
-    if (!seat) continue;
-    const bool is_wiped = wanted.witness && wanted.witness->node == seat->node &&
-                          wanted.witness->incarnation != seat->incarnation;
-    if (is_wiped || core.StateOf(seat->node) != raft::NodeState::kUp) return false;
-    if (core.IsHung(seat->node)) return false;
-  }
-  return true;
-}
+constexpr Duration kHandshakeRecheck = Millis(200);
 
 // A joint configuration commits nothing without a majority of its new voters, and cannot be undone.
 bool NeedsHungVoter(const raft::Core& core, const raft::Configuration& next) {
@@ -169,7 +154,34 @@ bool Leadership::HasLostReplica(NodeId node) const {
 }
 
 std::set<NodeId> Leadership::LostVoters() const {
-  return raft::LostVoters(context_.replica.core().configuration(), wanted_);
+  const raft::Configuration& members = context_.replica.core().configuration();
+  std::set<NodeId> lost = raft::LostVoters(members, wanted_);
+  // The metadata does not name a witness that is being replaced by another broker.
+  for (const auto& [node, incarnation] : members.Witnesses()) {
+    const Incarnation running = events_.incarnation_of(node);
+    if (running != Incarnation(0) && running != incarnation) lost.insert(node);
+  }
+  return lost;
+}
+
+// While a witness counts in place of an excluded replica, it must acknowledge each new
+// configuration. If it is down, hangs or has lost its state, the Raft group keeps working with the
+// current configuration but would stall with a new one.
+bool Leadership::WitnessesCanAgree(const raft::Configuration& next) const {
+  if (!next.has_excluded()) return true;
+  const raft::Core& core = context_.replica.core();
+  const auto can_agree = [&](const std::optional<raft::WitnessSeat>& seat) {
+    return !seat || (core.StateOf(seat->node) == raft::NodeState::kUp && !core.IsHung(seat->node) &&
+                     events_.incarnation_of(seat->node) == seat->incarnation);
+  };
+  return can_agree(next.witness) && can_agree(next.outgoing_witness);
+}
+
+// No event tells a replica that a handshake has shown a node's data directory.
+void Leadership::RecheckAfterHandshake(NodeId witness) {
+  if (context_.shard.IsUp(witness) && events_.incarnation_of(witness) == Incarnation(0)) {
+    isr_alarm_.ArmNoLaterThan(context_.shard.now() + kHandshakeRecheck);
+  }
 }
 
 void Leadership::TickIsr() {
@@ -289,6 +301,8 @@ void Leadership::Reconfigure() {
   if (was_only_voter && core.configuration_index() > core.durable_index()) {
     return context_.replica.log().Flush();
   }
+  for (const auto& witness : core.configuration().Witnesses()) RecheckAfterHandshake(witness.first);
+  if (wanted_.witness) RecheckAfterHandshake(wanted_.witness->node);
   const std::set<NodeId> lost = LostVoters();
   if (context_.replica.StepDownWithout(lost)) return;
   // This broker has returned to its earlier data directory, and its registration will keep this
@@ -303,7 +317,7 @@ void Leadership::Reconfigure() {
   const std::optional<raft::Configuration> next =
       raft::NextConfiguration(core.configuration(), committed, wanted_,
                               [&core](NodeId node) { return core.IsCaughtUp(node); });
-  if (!next || !WitnessesCanAgree(core, *next, wanted_) || NeedsHungVoter(core, *next)) return;
+  if (!next || !WitnessesCanAgree(*next) || NeedsHungVoter(core, *next)) return;
   LogEntry entry{LogIndex(0), core.term(), EntryKind::kConfiguration, Bytes::Take(next->Encode())};
   // A membership change must follow a committed entry of the leader's own term (pitfall 11).
   if (!core.has_entry_of_term()) entry = {LogIndex(0), core.term(), EntryKind::kNoop, Bytes()};

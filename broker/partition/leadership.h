@@ -34,6 +34,8 @@ class Leadership {
     // A timer has updated the ISR, so produce requests that depend on the ISR must be checked
     // again.
     std::function<void()> isr_changed;
+    // The data directory with which the node runs, or 0 if no handshake has shown it yet.
+    std::function<Incarnation(NodeId)> incarnation_of;
   };
 
   Leadership(PartitionContext& context, std::vector<NodeId> replicas, Duration replica_lag_max,
@@ -105,6 +107,8 @@ class Leadership {
   void SyncReplicationSet();
   std::vector<NodeId> DegradedFollowersToRemove() const;
   bool AwaitsSuccessor();
+  bool WitnessesCanAgree(const raft::Configuration& next) const;
+  void RecheckAfterHandshake(NodeId witness);
   void AnnounceState();
 
   PartitionContext& context_;

@@ -332,6 +332,7 @@ DataPartition::Events PartitionSet::EventsOf(LogIndex since) {
   leaderless.since = since;
   return {options_.announce,
           options_.on_members,
+          options_.incarnation_of,
           options_.on_can_append,
           [this](RaftGroupId group) {
             options_.shards[0]->executor().Post([this, group] { Replace(group); });

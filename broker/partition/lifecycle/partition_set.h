@@ -59,6 +59,7 @@ class PartitionSet {
     std::function<void(RaftGroupId)> on_left;
     // As DataPartition::Events says, on the partition's shard.
     std::function<void(RaftGroupId, LogIndex wish)> on_members;
+    std::function<Incarnation(NodeId)> incarnation_of;
     // A replica here cannot be opened, or cannot append (any thread); ok: it can again, or is gone.
     std::function<void(RaftGroupId, const absl::Status&)> on_can_append;
     LeaderlessState::Options leaderless;  // Without `since`.

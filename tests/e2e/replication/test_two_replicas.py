@@ -295,3 +295,22 @@ def test_a_replica_and_then_the_witness_lose_their_disks(make_cluster, request):
     cluster[1].kill()
     produce(cluster, "alone", "second")
     assert stored(cluster, "alone") == ["first", "second"]
+
+
+def test_an_unregistered_witness_returns_empty_while_a_replica_is_down(make_cluster):
+    """Broker 3 is the witness, and cannot agree to its replacement by broker 4."""
+    cluster = make_cluster(5).start()
+    create(cluster, "alone", [1, 2], min_insync_replicas="1")
+    cluster[2].kill()
+    produce(cluster, "alone", "first")
+    cluster[3].kill()
+    words = ["unregister", "--bootstrap-server", f"{HOST}:{cluster[1].port}", "--id", "3"]
+    eventually(lambda: garam_tools.run_words("kafka-cluster", words).code == 0)
+    copies.garam(cluster, "topic", "create", "other")  # The controller chooses witnesses before it responds.
+    for node, value in (3, "second"), (2, "third"):
+        cluster[node].wipe()
+        cluster[node].start()
+        cluster.wait_ready()
+        produce(cluster, "alone", value)
+    cluster.wait_whole("alone", 1)
+    assert stored(cluster, "alone") == ["first", "second", "third"]
