@@ -119,6 +119,13 @@ std::optional<Configuration> NextConfiguration(const Configuration& current, boo
   return next;
 }
 
+std::optional<Configuration> StepWithoutWitness(const Configuration& current,
+                                                const WantedMembers& wanted) {
+  if (current.joint() || !current.has_excluded()) return std::nullopt;
+  const bool stays = std::ranges::contains(wanted.voters, current.witness->excluded, &Member::node);
+  return stays ? std::nullopt : std::optional(WithoutWitness(current));
+}
+
 std::set<NodeId> LostVoters(const Configuration& current, const WantedMembers& wanted) {
   std::set<NodeId> lost;
   if (wanted.version < current.version) return lost;  // The caller's metadata is behind.

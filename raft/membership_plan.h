@@ -41,6 +41,11 @@ std::optional<Configuration> NextConfiguration(const Configuration& current, boo
                                                const WantedMembers& wanted,
                                                const std::function<bool(NodeId)>& caught_up);
 
+// The step that replaces one of NextConfiguration if a witness cannot acknowledge that: it removes
+// the witness and the excluded voter, provided that this voter is to leave anyway.
+std::optional<Configuration> StepWithoutWitness(const Configuration& current,
+                                                const WantedMembers& wanted);
+
 // The nodes that `current` still counts as voters or witnesses, although they have lost that state.
 std::set<NodeId> LostVoters(const Configuration& current, const WantedMembers& wanted);
 

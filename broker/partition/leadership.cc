@@ -158,6 +158,7 @@ std::set<NodeId> Leadership::LostVoters() const {
   std::set<NodeId> lost = raft::LostVoters(members, wanted_);
   // The metadata does not name a witness that is being replaced by another broker.
   for (const auto& [node, incarnation] : members.Witnesses()) {
+    if (members.IsVoter(node)) continue;  // Its new directory has a replica, which does count.
     const Incarnation running = events_.incarnation_of(node);
     if (running != Incarnation(0) && running != incarnation) lost.insert(node);
   }
@@ -314,10 +315,13 @@ void Leadership::Reconfigure() {
     members_reported_ = true;
     return events_.members(group, LogIndex(static_cast<int64_t>(wanted_.version)));
   }
-  const std::optional<raft::Configuration> next =
+  std::optional<raft::Configuration> next =
       raft::NextConfiguration(core.configuration(), committed, wanted_,
                               [&core](NodeId node) { return core.IsCaughtUp(node); });
-  if (!next || !WitnessesCanAgree(*next) || NeedsHungVoter(core, *next)) return;
+  if (next && !WitnessesCanAgree(*next)) {
+    next = raft::StepWithoutWitness(core.configuration(), wanted_);
+  }
+  if (!next || NeedsHungVoter(core, *next)) return;
   LogEntry entry{LogIndex(0), core.term(), EntryKind::kConfiguration, Bytes::Take(next->Encode())};
   // A membership change must follow a committed entry of the leader's own term (pitfall 11).
   if (!core.has_entry_of_term()) entry = {LogIndex(0), core.term(), EntryKind::kNoop, Bytes()};

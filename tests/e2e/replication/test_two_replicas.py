@@ -13,7 +13,7 @@ from support.admin_client import alter
 from support.cluster import PATIENCE, Broker, Cluster, eventually
 from support.failover import terminate
 from support.layouts import with_controllers
-from support.two_replicas import await_members, create, produce, stored, wait_leader
+from support.two_replicas import await_members, create, move, produce, stored, wait_leader
 from support.writer import Writers
 from tools.cluster import wire
 from tools.cluster.ports import HOST, free_ports
@@ -314,3 +314,31 @@ def test_an_unregistered_witness_returns_empty_while_a_replica_is_down(make_clus
         produce(cluster, "alone", value)
     cluster.wait_whole("alone", 1)
     assert stored(cluster, "alone") == ["first", "second", "third"]
+
+
+def test_a_dead_replica_moves_away_after_the_witness_has_lost_its_disk(make_cluster):
+    cluster = make_cluster(5).start()
+    create(cluster, "alone", [1, 2], min_insync_replicas="1")
+    cluster[2].kill()
+    produce(cluster, "alone", "first")
+    cluster[3].kill()
+    cluster[3].wipe()
+    cluster[3].start()
+    cluster.wait_ready()
+    move(cluster[1], {"alone": [1, 4]})
+    eventually(lambda: list(cluster.replicas("alone")[0]) == [1, 4], 60, "the reassignment")
+    assert stored(cluster, "alone") == ["first"]
+
+
+def test_replicas_move_to_an_emptied_witness_without_elections(make_cluster):
+    cluster = make_cluster(3).start()
+    topics = [f"moved-{number}" for number in range(8)]
+    for topic in topics:
+        create(cluster, topic, [1, 2])
+    cluster[3].kill()
+    move(cluster[1], {topic: [1, 3] for topic in topics})
+    cluster[3].wipe()
+    cluster[3].start()
+    eventually(lambda: all(list(cluster.replicas(topic)[0]) == [1, 3] for topic in topics), 60, "the reassignments")
+    shown = cluster.metadata(topics).topics
+    assert max(shown[topic].partitions[0].epoch for topic in topics) < 10

@@ -3,7 +3,7 @@ from confluent_kafka import Producer
 from confluent_kafka.admin import NewTopic
 
 from support.admin_client import admin_call
-from support.cluster import PATIENCE, Cluster, eventually
+from support.cluster import PATIENCE, Broker, Cluster, eventually
 from tools.cluster import wire
 
 MARK = "what lies before this is committed"
@@ -49,9 +49,15 @@ def wait_leader(cluster: Cluster, topic: str, leader: int) -> None:
                            for broker in cluster.running()), what=f"{leader} leads {topic}")
 
 
+def move(broker: Broker, replicas: dict[str, list[int]]) -> None:
+    """Starts the reassignment of each topic's partition."""
+    with broker.connect() as connection:
+        connection.call("AlterPartitionReassignments", 0, timeout_ms=5000, topics=[
+            {"name": topic, "partitions": [{"partition_index": 0, "replicas": nodes}]}
+            for topic, nodes in replicas.items()])
+
+
 def keep_only(cluster: Cluster, topic: str, node: int) -> None:
     """Reassigns the partition to one of its replicas."""
-    with cluster[node].connect() as connection:
-        connection.call("AlterPartitionReassignments", 0, timeout_ms=5000,
-                        topics=[{"name": topic, "partitions": [{"partition_index": 0, "replicas": [node]}]}])
+    move(cluster[node], {topic: [node]})
     eventually(lambda: list(cluster.replicas(topic)[0]) == [node], 60, "the reassignment")

@@ -99,6 +99,16 @@ TEST(MembershipPlanTest, AnExcludedVoterThatHasLostItsDiskLeavesWithTheWitnessIn
             (Configuration{current.voters, {}, {Learner(2, 22)}, 7, current.witness}));
 }
 
+TEST(MembershipPlanTest, OnlyAnExcludedVoterThatIsToLeaveCanBeRemovedWithoutTheWitness) {
+  Configuration current{{Of(1), Of(2)}, {}, {}, 6};
+  current.witness = {NodeId(3), Incarnation(3), /*excluded=*/NodeId(2)};
+  const WantedMembers moved{7, {Of(1), Of(4)}, {}, Of(3)};
+  EXPECT_EQ(StepWithoutWitness(current, moved), (Configuration{{Of(1)}, {}, {}, 6}));
+  EXPECT_EQ(StepWithoutWitness(current, {7, {Of(1), Of(2)}, {}, Of(4)}), std::nullopt);
+  current.witness->excluded = kNoNode;
+  EXPECT_EQ(StepWithoutWitness(current, moved), std::nullopt);
+}
+
 // A leader that has not heard of the latest wish must not undo what was done for it.
 TEST(MembershipPlanTest, LearnersThatAreToStayComeAndGoAtOnce) {
   const WantedMembers wanted{7, {Of(1), Of(2), Of(3)}, {Learner(4), Learner(5)}};

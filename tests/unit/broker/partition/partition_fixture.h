@@ -122,7 +122,8 @@ class PartitionFixture : public ::testing::Test, protected ReplicaEvents {
       {.announce = [this](const LeaderState& state) { announced_.push_back(state); },
        .members = [this](RaftGroupId, LogIndex version) { members_reported_.push_back(version); },
        .ended = [] {},
-       .isr_changed = [this] { OnProgress(); }}};
+       .isr_changed = [this] { OnProgress(); },
+       .incarnation_of = [](NodeId) { return Incarnation(0); }}};
 };
 
 }  // namespace garam
