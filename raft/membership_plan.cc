@@ -62,8 +62,8 @@ std::optional<Configuration> PromoteCaughtUp(Configuration next, const WantedMem
   return next;
 }
 
-// The configuration without the witness and the excluded voter. It needs no joint step, because
-// every quorum of `members` contains a majority of the other voters.
+// The configuration without the witness and the excluded voter. It needs no joint step if that
+// voter cannot help to elect a leader: every other quorum contains a majority of the other voters.
 Configuration WithoutWitness(Configuration members) {
   const NodeId excluded = members.witness->excluded;
   std::erase_if(members.voters, [excluded](const Member& voter) { return voter.node == excluded; });
@@ -121,7 +121,8 @@ std::optional<Configuration> NextConfiguration(const Configuration& current, boo
 
 std::optional<Configuration> StepWithoutWitness(const Configuration& current,
                                                 const WantedMembers& wanted) {
-  if (current.joint() || !current.has_excluded()) return std::nullopt;
+  // With four voters, the excluded one, the witness and one other could still elect a leader.
+  if (current.joint() || !current.has_excluded() || current.voters.size() != 2) return std::nullopt;
   const bool stays = std::ranges::contains(wanted.voters, current.witness->excluded, &Member::node);
   return stays ? std::nullopt : std::optional(WithoutWitness(current));
 }

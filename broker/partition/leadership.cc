@@ -168,14 +168,24 @@ std::set<NodeId> Leadership::LostVoters() const {
 // While a witness counts in place of an excluded replica, it must acknowledge each new
 // configuration. If it is down, hangs or has lost its state, the Raft group keeps working with the
 // current configuration but would stall with a new one.
-bool Leadership::WitnessesCanAgree(const raft::Configuration& next) const {
+bool Leadership::WitnessesCanAgree(const raft::Configuration& next,
+                                   const std::set<NodeId>& lost) const {
   if (!next.has_excluded()) return true;
   const raft::Core& core = context_.replica.core();
-  const auto can_agree = [&](const std::optional<raft::WitnessSeat>& seat) {
-    return !seat || (core.StateOf(seat->node) == raft::NodeState::kUp && !core.IsHung(seat->node) &&
-                     events_.incarnation_of(seat->node) == seat->incarnation);
+  const auto is_available = [&core](NodeId node) {
+    return node == core.self() ||
+           (core.StateOf(node) == raft::NodeState::kUp && !core.IsHung(node));
   };
-  return can_agree(next.witness) && can_agree(next.outgoing_witness);
+  const auto can_agree = [&](const std::optional<raft::WitnessSeat>& seat,
+                             const std::vector<raft::Member>& voters) {
+    if (!seat) return true;
+    const auto agreeing = std::ranges::count_if(voters, [&](const raft::Member& voter) {
+      return voter.node != seat->excluded && is_available(voter.node) && !lost.contains(voter.node);
+    });
+    return 2 * agreeing > std::ssize(voters) + 1 ||
+           (is_available(seat->node) && events_.incarnation_of(seat->node) == seat->incarnation);
+  };
+  return can_agree(next.witness, next.voters) && can_agree(next.outgoing_witness, next.outgoing);
 }
 
 // No event tells a replica that a handshake has shown a node's data directory.
@@ -293,6 +303,20 @@ void Leadership::LetPreferredLead() {
   if (preferred_ != context_.shard.self()) context_.replica.HandOver(preferred_);
 }
 
+std::optional<raft::Configuration> Leadership::NextStep(bool committed,
+                                                        const std::set<NodeId>& lost) const {
+  const raft::Core& core = context_.replica.core();
+  const raft::Configuration& members = core.configuration();
+  std::optional<raft::Configuration> next = raft::NextConfiguration(
+      members, committed, wanted_, [&core](NodeId node) { return core.IsCaughtUp(node); });
+  if (!next || WitnessesCanAgree(*next, lost)) return next;
+  next = raft::StepWithoutWitness(members, wanted_);
+  // The leader needs neither only if the witness has stored the exclusion, and elections are clean.
+  if (!next || !core.CanLeadWithout({members.witness->node, members.witness->excluded}))
+    return std::nullopt;
+  return next;
+}
+
 void Leadership::Reconfigure() {
   if (wanted_.voters.empty() || members_reported_ || !confirmed_ || !leading()) return;
   const raft::Core& core = context_.replica.core();
@@ -315,12 +339,7 @@ void Leadership::Reconfigure() {
     members_reported_ = true;
     return events_.members(group, LogIndex(static_cast<int64_t>(wanted_.version)));
   }
-  std::optional<raft::Configuration> next =
-      raft::NextConfiguration(core.configuration(), committed, wanted_,
-                              [&core](NodeId node) { return core.IsCaughtUp(node); });
-  if (next && !WitnessesCanAgree(*next)) {
-    next = raft::StepWithoutWitness(core.configuration(), wanted_);
-  }
+  const std::optional<raft::Configuration> next = NextStep(committed, lost);
   if (!next || NeedsHungVoter(core, *next)) return;
   LogEntry entry{LogIndex(0), core.term(), EntryKind::kConfiguration, Bytes::Take(next->Encode())};
   // A membership change must follow a committed entry of the leader's own term (pitfall 11).

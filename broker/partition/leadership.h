@@ -107,7 +107,8 @@ class Leadership {
   void SyncReplicationSet();
   std::vector<NodeId> DegradedFollowersToRemove() const;
   bool AwaitsSuccessor();
-  bool WitnessesCanAgree(const raft::Configuration& next) const;
+  bool WitnessesCanAgree(const raft::Configuration& next, const std::set<NodeId>& lost) const;
+  std::optional<raft::Configuration> NextStep(bool committed, const std::set<NodeId>& lost) const;
   void RecheckAfterHandshake(NodeId witness);
   void AnnounceState();
 

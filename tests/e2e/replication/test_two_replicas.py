@@ -316,17 +316,20 @@ def test_an_unregistered_witness_returns_empty_while_a_replica_is_down(make_clus
     assert stored(cluster, "alone") == ["first", "second", "third"]
 
 
-def test_a_dead_replica_moves_away_after_the_witness_has_lost_its_disk(make_cluster):
-    cluster = make_cluster(5).start()
-    create(cluster, "alone", [1, 2], min_insync_replicas="1")
-    cluster[2].kill()
+@pytest.mark.parametrize("count", [2, pytest.param(4, marks=pytest.mark.extended)])
+def test_a_dead_replica_moves_away_after_the_witness_has_lost_its_disk(make_cluster, count):
+    cluster = make_cluster(count + 3).start()
+    create(cluster, "alone", list(range(1, count + 1)), min_insync_replicas="1")
+    cluster[count].kill()
     produce(cluster, "alone", "first")
-    cluster[3].kill()
-    cluster[3].wipe()
-    cluster[3].start()
+    witness = cluster[count + 1]
+    witness.kill()
+    witness.wipe()
+    witness.start()
     cluster.wait_ready()
-    move(cluster[1], {"alone": [1, 4]})
-    eventually(lambda: list(cluster.replicas("alone")[0]) == [1, 4], 60, "the reassignment")
+    target = [*range(1, count), count + 2]
+    move(cluster[1], {"alone": target})
+    eventually(lambda: list(cluster.replicas("alone")[0]) == target, 60, "the reassignment")
     assert stored(cluster, "alone") == ["first"]
 
 

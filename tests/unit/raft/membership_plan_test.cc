@@ -107,6 +107,10 @@ TEST(MembershipPlanTest, OnlyAnExcludedVoterThatIsToLeaveCanBeRemovedWithoutTheW
   EXPECT_EQ(StepWithoutWitness(current, {7, {Of(1), Of(2)}, {}, Of(4)}), std::nullopt);
   current.witness->excluded = kNoNode;
   EXPECT_EQ(StepWithoutWitness(current, moved), std::nullopt);
+  // The new quorum {1, 5} and the old one {2, 6, witness} would have no common member.
+  current.voters = {Of(1), Of(2), Of(5), Of(6)};
+  current.witness->excluded = NodeId(2);
+  EXPECT_EQ(StepWithoutWitness(current, moved), std::nullopt);
 }
 
 // A leader that has not heard of the latest wish must not undo what was done for it.
