@@ -41,7 +41,7 @@ std::optional<Configuration> NextConfiguration(const Configuration& current, boo
                                                const WantedMembers& wanted,
                                                const std::function<bool(NodeId)>& caught_up);
 
-// The step that replaces one of NextConfiguration if a witness cannot acknowledge that: it removes
+// The step that replaces one of NextConfiguration if the witness has lost its state: it removes
 // the witness and the excluded one of two voters, provided that this voter is to leave anyway. The
 // witness must have stored the exclusion for this leader, so that it refuses that voter.
 std::optional<Configuration> StepWithoutWitness(const Configuration& current,

@@ -179,11 +179,14 @@ bool Leadership::WitnessesCanAgree(const raft::Configuration& next,
   const auto can_agree = [&](const std::optional<raft::WitnessSeat>& seat,
                              const std::vector<raft::Member>& voters) {
     if (!seat) return true;
+    if (!lost.contains(seat->node)) {
+      return is_available(seat->node) && events_.incarnation_of(seat->node) == seat->incarnation;
+    }
+    // A lost witness is not worth waiting for if the voters are a quorum without it.
     const auto agreeing = std::ranges::count_if(voters, [&](const raft::Member& voter) {
       return voter.node != seat->excluded && is_available(voter.node) && !lost.contains(voter.node);
     });
-    return 2 * agreeing > std::ssize(voters) + 1 ||
-           (is_available(seat->node) && events_.incarnation_of(seat->node) == seat->incarnation);
+    return 2 * agreeing > std::ssize(voters) + 1;
   };
   return can_agree(next.witness, next.voters) && can_agree(next.outgoing_witness, next.outgoing);
 }
@@ -310,6 +313,7 @@ std::optional<raft::Configuration> Leadership::NextStep(bool committed,
   std::optional<raft::Configuration> next = raft::NextConfiguration(
       members, committed, wanted_, [&core](NodeId node) { return core.IsCaughtUp(node); });
   if (!next || WitnessesCanAgree(*next, lost)) return next;
+  if (!members.witness || !lost.contains(members.witness->node)) return std::nullopt;
   next = raft::StepWithoutWitness(members, wanted_);
   // The leader needs neither only if the witness has stored the exclusion, and elections are clean.
   if (!next || !core.CanLeadWithout({members.witness->node, members.witness->excluded}))
