@@ -374,5 +374,5 @@ def test_a_restore_explains_a_missing_prefix_and_disabled_uploads(make_cluster, 
     warning = "has remote.log.copy.disable=true"
     assert f"topic kept {warning}" in garam(cluster, "restore", root / "main", "--rename", "frozen=kept",
                                             "--config", "remote.storage.enable=true")
-    assert warning not in garam(cluster, "restore", root / "main", "--rename", "frozen=uploaded",
+    assert warning not in garam(cluster, "restore", root / "main", "--topic", "frozen", "--rename", "frozen=uploaded",
                                 "--config", "remote.log.copy.disable=false")
