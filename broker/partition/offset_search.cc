@@ -15,7 +15,7 @@ namespace {
 
 // The timestamp of a search that matches every record except transaction markers.
 constexpr int64_t kAnyDataRecord = std::numeric_limits<int64_t>::min();
-// A search needs more than two rounds only if records are deleted while it runs.
+// A search needs more than two rounds only if records are deleted or uploaded while it runs.
 constexpr int kMaxTimestampRoundsMax = 4;
 
 absl::Status Overtaken() {

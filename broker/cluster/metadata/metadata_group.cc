@@ -460,9 +460,9 @@ void MetadataGroup::Respond(const ControllerRequest& request, ControllerAnswers:
   const LogIndex before = replica_.core().last_index();
   const absl::StatusOr<ControllerReply> reply = Plan(request);
   // What was proposed is committed by a leader only. What was refused, or is so already, must not
-  // be the word of one that has been replaced.
+  // be the word of one that has been replaced. A registration has already waited for a quorum.
   uint64_t round = 0;
-  if (replica_.core().last_index() == before) {
+  if (replica_.core().last_index() == before && !std::holds_alternative<RegisterBroker>(request)) {
     absl::StatusOr<uint64_t> asked = replica_.AskStillLeader();
     if (!asked.ok()) return std::move(done)(EncodeControllerReply(MovedAway()));
     round = *asked;

@@ -3,7 +3,7 @@ import shutil
 
 import pytest
 
-from support import garam_tools
+from support import garam_tools, one_partition
 from support.cluster import await_line, eventually, refusal
 from support.layouts import health, with_controllers
 from support.one_partition import address, assert_whole, read, write
@@ -22,8 +22,7 @@ def empty(nodes):
 
 
 def recover(broker, lost):
-    words = ["recover", "--lost", ",".join(str(node.node) for node in lost), "--yes", "--brokers", address(broker)]
-    eventually(lambda: garam_tools.run_words("cluster", words).code == 0, 30, "a recovery", pause=0.2)
+    one_partition.recover(broker, "--lost", ",".join(str(node.node) for node in lost))
 
 
 def recovered_pair(make_cluster, settings):

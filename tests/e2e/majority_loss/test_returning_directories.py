@@ -8,7 +8,7 @@ from support import garam_tools
 from support.cluster import await_line, eventually
 from support.copies import garam
 from support.layouts import health, with_controllers
-from support.one_partition import address, assert_whole, read, write
+from support.one_partition import address, assert_whole, read, recover, write
 
 
 def start_without_directories(brokers, tmp_path):
@@ -23,6 +23,13 @@ def start_without_directories(brokers, tmp_path):
     for broker in brokers:
         broker.kill()
         broker.log.unlink()
+
+
+def start_on(broker, directory):
+    broker.kill()
+    broker.log.unlink()
+    broker.start(**{"log.dirs": directory})
+    await_line(broker, "garamd ready")
 
 
 def create_on(broker, topic, assignment):
@@ -76,11 +83,8 @@ def test_a_directory_that_returns_before_its_partition_is_rebuilt_keeps_its_repl
     create_on(cluster.start()[1], "orders", assignment)
     cluster.wait_whole("orders")
     write(cluster[1], "before")
-    for node in 4, 2:
-        cluster[node].kill()
-    cluster[2].log.unlink()
-    cluster[2].start(**{"log.dirs": tmp_path / "wrong"})
-    await_line(cluster[2], "garamd ready")
+    cluster[4].kill()
+    start_on(cluster[2], tmp_path / "wrong")
     for node in 2, 4:
         cluster[node].kill()
         cluster[node].start()
@@ -89,18 +93,6 @@ def test_a_directory_that_returns_before_its_partition_is_rebuilt_keeps_its_repl
     assert_whole(cluster[1])
     cluster[4].kill()
     write(cluster[1], "needs broker 2")
-
-
-def start_on(broker, directory):
-    broker.kill()
-    broker.log.unlink()
-    broker.start(**{"log.dirs": directory})
-    await_line(broker, "garamd ready")
-
-
-def recover(broker, *options):
-    words = ["recover", *options, "--yes", "--brokers", address(broker)]
-    eventually(lambda: garam_tools.run_words("cluster", words).code == 0, 30, "a recovery", pause=0.2)
 
 
 def move_to(broker, tmp_path, node, *options):
