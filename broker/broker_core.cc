@@ -146,7 +146,9 @@ PartitionSet::Options BrokerCore::SetOptions() {
             env_.executors[0]->Post(
                 [this, group, wish] { cluster_.ReportMembersReached(group, wish); });
           },
-          [this](NodeId node) { return cluster_.IncarnationOf(node); },
+          [this](NodeId node, Incarnation incarnation) {
+            return cluster_.StateOfDirectory(node, incarnation);
+          },
           [this](RaftGroupId group, const absl::Status& status) {
             cluster_.leaders().SetFailed(config_.node_id, group, AppendFailureOf(status));
           },

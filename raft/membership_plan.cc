@@ -71,6 +71,18 @@ Configuration WithoutWitness(Configuration members) {
   return members;
 }
 
+bool WitnessCanAgree(const std::optional<WitnessSeat>& seat, const std::vector<Member>& voters,
+                     const NodeView& view) {
+  if (!seat) return true;
+  if (!view.lost.contains(seat->node)) return view.is_available(seat->node) && view.has_seat(*seat);
+  // A lost witness is not worth waiting for if the voters are a quorum without it.
+  const auto agreeing = std::ranges::count_if(voters, [&](const Member& voter) {
+    return voter.node != seat->excluded && view.is_available(voter.node) &&
+           !view.lost.contains(voter.node);
+  });
+  return 2 * agreeing > std::ssize(voters) + 1;
+}
+
 }  // namespace
 
 bool HasMembers(const Configuration& current, const WantedMembers& wanted) {
@@ -119,12 +131,20 @@ std::optional<Configuration> NextConfiguration(const Configuration& current, boo
   return next;
 }
 
-std::optional<Configuration> StepWithoutWitness(const Configuration& current,
-                                                const WantedMembers& wanted) {
+std::optional<Configuration> StepThatCanCommit(const Configuration& current, Configuration next,
+                                               const WantedMembers& wanted, const NodeView& view) {
+  if (!next.has_excluded() || (WitnessCanAgree(next.witness, next.voters, view) &&
+                               WitnessCanAgree(next.outgoing_witness, next.outgoing, view))) {
+    return next;
+  }
   // With four voters, the excluded one, the witness and one other could still elect a leader.
   if (current.joint() || !current.has_excluded() || current.voters.size() != 2) return std::nullopt;
-  const bool stays = std::ranges::contains(wanted.voters, current.witness->excluded, &Member::node);
-  return stays ? std::nullopt : std::optional(WithoutWitness(current));
+  const WitnessSeat& seat = *current.witness;
+  if (!view.lost.contains(seat.node) || !view.witness_refuses_excluded ||
+      std::ranges::contains(wanted.voters, seat.excluded, &Member::node)) {
+    return std::nullopt;
+  }
+  return WithoutWitness(current);
 }
 
 std::set<NodeId> LostVoters(const Configuration& current, const WantedMembers& wanted) {

@@ -41,11 +41,21 @@ std::optional<Configuration> NextConfiguration(const Configuration& current, boo
                                                const WantedMembers& wanted,
                                                const std::function<bool(NodeId)>& caught_up);
 
-// The step that replaces one of NextConfiguration if the witness has lost its state: it removes
-// the witness and the excluded one of two voters, provided that this voter is to leave anyway. The
-// witness must have stored the exclusion for this leader, so that it refuses that voter.
-std::optional<Configuration> StepWithoutWitness(const Configuration& current,
-                                                const WantedMembers& wanted);
+// What a leader knows of the other nodes.
+struct NodeView {
+  std::function<bool(NodeId)> is_available;  // It is up and does not hang.
+  // Whether a handshake has shown that the node runs with the seat's data directory.
+  std::function<bool(const WitnessSeat&)> has_seat;
+  std::set<NodeId> lost{};  // The voters and witnesses whose state is gone.
+  // The witness has stored the exclusion for this leader, and all elections are clean.
+  bool witness_refuses_excluded = false;
+};
+
+// While a witness counts in place of an excluded replica, it must acknowledge each new
+// configuration. If it cannot, the group keeps working with `current` but would stall with `next`.
+// Returns `next` if it can commit, or else a step without a lost witness, or else nothing.
+std::optional<Configuration> StepThatCanCommit(const Configuration& current, Configuration next,
+                                               const WantedMembers& wanted, const NodeView& view);
 
 // The nodes that `current` still counts as voters or witnesses, although they have lost that state.
 std::set<NodeId> LostVoters(const Configuration& current, const WantedMembers& wanted);

@@ -384,6 +384,13 @@ ReplicaView Cluster::replica_view() const {
                     (StateOf(kMetadataGroup).leader != kNoNode || survivor_watch_.is_settled())};
 }
 
+DirectoryState Cluster::StateOfDirectory(NodeId node, Incarnation incarnation) const {
+  if (image()->fenced().contains({node, incarnation})) return DirectoryState::kLost;
+  const Incarnation running = nodes_.IncarnationOf(node);
+  if (running == Incarnation(0)) return DirectoryState::kUnknown;
+  return running == incarnation ? DirectoryState::kInUse : DirectoryState::kLost;
+}
+
 std::set<NodeId> Cluster::WithoutControllers(std::set<NodeId> nodes) const {
   const std::shared_ptr<const MetadataImage> current = image();
   for (const auto& [node, controller] : current->controllers()) nodes.erase(node);

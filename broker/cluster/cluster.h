@@ -47,6 +47,7 @@
 #include "broker/config/broker_config.h"
 #include "broker/replica/shard.h"
 #include "common/lifetime.h"
+#include "common/types/directory_state.h"
 #include "coordinator/metadata/controller/request_parts.h"
 #include "storage/files/file_system.h"
 #include "storage/kv/kv_store.h"
@@ -140,7 +141,7 @@ class Cluster {
   }
   ReplicaView replica_view() const;
   std::set<NodeId> available_nodes() const { return metadata_.AvailableNodes(); }
-  Incarnation IncarnationOf(NodeId node) const { return nodes_.IncarnationOf(node); }
+  DirectoryState StateOfDirectory(NodeId node, Incarnation incarnation) const;
   std::string Problem() const;  // See Broker::cluster_problem.
   std::string CatchUpProblem() const { return catch_up_.Problem(); }
   const DegradationWatch& degradation() const { return degradation_; }

@@ -20,7 +20,8 @@ constexpr Duration kTransferWaitMax = Millis(300);
 constexpr Duration kElectionWaitMax = Millis(1000);
 // If a timer is later than this, this process was paused.
 constexpr Duration kOwnPauseMax = Millis(200);
-constexpr Duration kHandshakeRecheck = Millis(200);
+// No event tells a replica that a witness was fenced, or which data directory its node runs with.
+constexpr Duration kWitnessRecheck = Millis(500);
 
 // A joint configuration commits nothing without a majority of its new voters, and cannot be undone.
 bool NeedsHungVoter(const raft::Core& core, const raft::Configuration& next) {
@@ -159,43 +160,9 @@ std::set<NodeId> Leadership::LostVoters() const {
   // The metadata does not name a witness that is being replaced by another broker.
   for (const auto& [node, incarnation] : members.Witnesses()) {
     if (members.IsVoter(node)) continue;  // Its new directory has a replica, which does count.
-    const Incarnation running = events_.incarnation_of(node);
-    if (running != Incarnation(0) && running != incarnation) lost.insert(node);
+    if (events_.directory_state(node, incarnation) == DirectoryState::kLost) lost.insert(node);
   }
   return lost;
-}
-
-// While a witness counts in place of an excluded replica, it must acknowledge each new
-// configuration. If it is down, hangs or has lost its state, the Raft group keeps working with the
-// current configuration but would stall with a new one.
-bool Leadership::WitnessesCanAgree(const raft::Configuration& next,
-                                   const std::set<NodeId>& lost) const {
-  if (!next.has_excluded()) return true;
-  const raft::Core& core = context_.replica.core();
-  const auto is_available = [&core](NodeId node) {
-    return node == core.self() ||
-           (core.StateOf(node) == raft::NodeState::kUp && !core.IsHung(node));
-  };
-  const auto can_agree = [&](const std::optional<raft::WitnessSeat>& seat,
-                             const std::vector<raft::Member>& voters) {
-    if (!seat) return true;
-    if (!lost.contains(seat->node)) {
-      return is_available(seat->node) && events_.incarnation_of(seat->node) == seat->incarnation;
-    }
-    // A lost witness is not worth waiting for if the voters are a quorum without it.
-    const auto agreeing = std::ranges::count_if(voters, [&](const raft::Member& voter) {
-      return voter.node != seat->excluded && is_available(voter.node) && !lost.contains(voter.node);
-    });
-    return 2 * agreeing > std::ssize(voters) + 1;
-  };
-  return can_agree(next.witness, next.voters) && can_agree(next.outgoing_witness, next.outgoing);
-}
-
-// No event tells a replica that a handshake has shown a node's data directory.
-void Leadership::RecheckAfterHandshake(NodeId witness) {
-  if (context_.shard.IsUp(witness) && events_.incarnation_of(witness) == Incarnation(0)) {
-    isr_alarm_.ArmNoLaterThan(context_.shard.now() + kHandshakeRecheck);
-  }
 }
 
 void Leadership::TickIsr() {
@@ -306,19 +273,22 @@ void Leadership::LetPreferredLead() {
   if (preferred_ != context_.shard.self()) context_.replica.HandOver(preferred_);
 }
 
-std::optional<raft::Configuration> Leadership::NextStep(bool committed,
-                                                        const std::set<NodeId>& lost) const {
+raft::NodeView Leadership::ViewOfNodes(std::set<NodeId> lost) const {
   const raft::Core& core = context_.replica.core();
-  const raft::Configuration& members = core.configuration();
-  std::optional<raft::Configuration> next = raft::NextConfiguration(
-      members, committed, wanted_, [&core](NodeId node) { return core.IsCaughtUp(node); });
-  if (!next || WitnessesCanAgree(*next, lost)) return next;
-  if (!members.witness || !lost.contains(members.witness->node)) return std::nullopt;
-  next = raft::StepWithoutWitness(members, wanted_);
-  // The leader needs neither only if the witness has stored the exclusion, and elections are clean.
-  if (!next || !core.CanLeadWithout({members.witness->node, members.witness->excluded}))
-    return std::nullopt;
-  return next;
+  const std::optional<raft::WitnessSeat>& witness = core.configuration().witness;
+  return {.is_available =
+              [&core](NodeId node) {
+                return node == core.self() ||
+                       (core.StateOf(node) == raft::NodeState::kUp && !core.IsHung(node));
+              },
+          .has_seat =
+              [this](const raft::WitnessSeat& seat) {
+                return events_.directory_state(seat.node, seat.incarnation) ==
+                       DirectoryState::kInUse;
+              },
+          .lost = std::move(lost),
+          .witness_refuses_excluded =
+              witness && core.CanLeadWithout({witness->node, witness->excluded})};
 }
 
 void Leadership::Reconfigure() {
@@ -330,8 +300,6 @@ void Leadership::Reconfigure() {
   if (was_only_voter && core.configuration_index() > core.durable_index()) {
     return context_.replica.log().Flush();
   }
-  for (const auto& witness : core.configuration().Witnesses()) RecheckAfterHandshake(witness.first);
-  if (wanted_.witness) RecheckAfterHandshake(wanted_.witness->node);
   const std::set<NodeId> lost = LostVoters();
   if (context_.replica.StepDownWithout(lost)) return;
   // This broker has returned to its earlier data directory, and its registration will keep this
@@ -343,7 +311,15 @@ void Leadership::Reconfigure() {
     members_reported_ = true;
     return events_.members(group, LogIndex(static_cast<int64_t>(wanted_.version)));
   }
-  const std::optional<raft::Configuration> next = NextStep(committed, lost);
+  if (core.configuration().has_excluded()) {
+    isr_alarm_.ArmNoLaterThan(context_.shard.now() + kWitnessRecheck);
+  }
+  std::optional<raft::Configuration> next =
+      raft::NextConfiguration(core.configuration(), committed, wanted_,
+                              [&core](NodeId node) { return core.IsCaughtUp(node); });
+  if (next)
+    next =
+        raft::StepThatCanCommit(core.configuration(), *std::move(next), wanted_, ViewOfNodes(lost));
   if (!next || NeedsHungVoter(core, *next)) return;
   LogEntry entry{LogIndex(0), core.term(), EntryKind::kConfiguration, Bytes::Take(next->Encode())};
   // A membership change must follow a committed entry of the leader's own term (pitfall 11).

@@ -15,6 +15,7 @@
 #include "common/alarm.h"
 #include "common/clock.h"
 #include "common/ids.h"
+#include "common/types/directory_state.h"
 #include "raft/isr.h"
 #include "raft/membership_plan.h"
 
@@ -34,8 +35,7 @@ class Leadership {
     // A timer has updated the ISR, so produce requests that depend on the ISR must be checked
     // again.
     std::function<void()> isr_changed;
-    // The data directory with which the node runs, or 0 if no handshake has shown it yet.
-    std::function<Incarnation(NodeId)> incarnation_of;
+    std::function<DirectoryState(NodeId, Incarnation)> directory_state;
   };
 
   Leadership(PartitionContext& context, std::vector<NodeId> replicas, Duration replica_lag_max,
@@ -107,9 +107,7 @@ class Leadership {
   void SyncReplicationSet();
   std::vector<NodeId> DegradedFollowersToRemove() const;
   bool AwaitsSuccessor();
-  bool WitnessesCanAgree(const raft::Configuration& next, const std::set<NodeId>& lost) const;
-  std::optional<raft::Configuration> NextStep(bool committed, const std::set<NodeId>& lost) const;
-  void RecheckAfterHandshake(NodeId witness);
+  raft::NodeView ViewOfNodes(std::set<NodeId> lost) const;
   void AnnounceState();
 
   PartitionContext& context_;

@@ -50,7 +50,7 @@ class DataPartition final : public Partition,
     // As Leadership::Events says.
     std::function<void(const LeaderState&)> announce;
     std::function<void(RaftGroupId, LogIndex wish)> members;
-    std::function<Incarnation(NodeId)> incarnation_of;
+    std::function<DirectoryState(NodeId, Incarnation)> directory_state;
     // The replica here cannot append, or (ok) can again.
     std::function<void(RaftGroupId, const absl::Status&)> can_append;
     // The log here is damaged, and the others have what it held: replace this replica.

@@ -99,12 +99,15 @@ void PartitionSet::ReconcilePartition(const TopicImage& topic, int32_t index,
   const PartitionImage& partition = *topic.Find(index);
   const ReplicaImage* here = partition.Find(options_.self, options_.incarnation);
   ForgetLeft(partition.group, here);
-  if (here == nullptr || IsAnother(partition.group, *here)) {
+  const std::optional<Held> held = HeldOf(partition.group);
+  if (held && (here == nullptr || here->since != held->since)) {
     const bool inherits = here != nullptr && InheritsLog(partition, *here);
-    const bool is_kept = !options_.has_controller() || MayBeOnlyCopy(partition, here);
+    const bool is_kept = !options_.has_controller() || MayBeOnlyCopy(*held, partition, here);
     const Leave moved = is_kept ? Leave::kStranded : Leave::kMoved;
-    GiveUp(partition.group, inherits ? Leave::kRecovered : moved);
-  } else if (Redirect(partition, *here)) {
+    return GiveUp(partition.group, inherits ? Leave::kRecovered : moved);
+  }
+  if (here == nullptr) return;
+  if (Redirect(partition, *here)) {
     Configure(partition.group, config);
   } else {
     AddPartition(topic, index, *here, config);
@@ -114,16 +117,14 @@ void PartitionSet::ReconcilePartition(const TopicImage& topic, int32_t index,
 // Whether the metadata has dropped this broker's replica without waiting for a copy of it. A
 // recovery does that. So does the registration of another data directory to a target, which may
 // already be the leader. `here` is the next replica, or null.
-bool PartitionSet::MayBeOnlyCopy(const PartitionImage& partition, const ReplicaImage* here) const {
-  std::lock_guard lock(mutex_);
-  const auto found = entries_.find(partition.group);
-  if (found == entries_.end() || found->second.is_leaving()) return false;
-  const Entry& entry = found->second;
-  if (partition.recovery && partition.recovery->index > entry.since) return true;
+bool PartitionSet::MayBeOnlyCopy(const Held& held, const PartitionImage& partition,
+                                 const ReplicaImage* here) const {
+  if (held.is_leaving) return false;
+  if (partition.recovery && partition.recovery->index > held.since) return true;
   const BrokerImage* const registered = image_->FindNode(options_.self);
   const bool is_replaced =
       here != nullptr || (registered != nullptr && registered->incarnation != options_.incarnation);
-  return is_replaced && !entry.is_current;
+  return is_replaced && !held.is_current;
 }
 
 // A replica that is not open yet is closed once it is.
@@ -156,10 +157,12 @@ void PartitionSet::ForgetLeft(RaftGroupId group, const ReplicaImage* here) {
   options_.on_can_append(group, absl::OkStatus());
 }
 
-bool PartitionSet::IsAnother(RaftGroupId group, const ReplicaImage& here) const {
+std::optional<PartitionSet::Held> PartitionSet::HeldOf(RaftGroupId group) const {
   std::lock_guard lock(mutex_);
-  auto found = entries_.find(group);
-  return found != entries_.end() && found->second.since != here.since;
+  const auto found = entries_.find(group);
+  if (found == entries_.end()) return std::nullopt;
+  const Entry& entry = found->second;
+  return Held{entry.since, entry.is_current, entry.is_leaving()};
 }
 
 bool PartitionSet::Redirect(const PartitionImage& image, const ReplicaImage& here) {
@@ -332,7 +335,7 @@ DataPartition::Events PartitionSet::EventsOf(LogIndex since) {
   leaderless.since = since;
   return {options_.announce,
           options_.on_members,
-          options_.incarnation_of,
+          options_.directory_state,
           options_.on_can_append,
           [this](RaftGroupId group) {
             options_.shards[0]->executor().Post([this, group] { Replace(group); });

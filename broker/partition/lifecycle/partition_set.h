@@ -59,7 +59,7 @@ class PartitionSet {
     std::function<void(RaftGroupId)> on_left;
     // As DataPartition::Events says, on the partition's shard.
     std::function<void(RaftGroupId, LogIndex wish)> on_members;
-    std::function<Incarnation(NodeId)> incarnation_of;
+    std::function<DirectoryState(NodeId, Incarnation)> directory_state;
     // A replica here cannot be opened, or cannot append (any thread); ok: it can again, or is gone.
     std::function<void(RaftGroupId, const absl::Status&)> on_can_append;
     LeaderlessState::Options leaderless;  // Without `since`.
@@ -143,12 +143,20 @@ class PartitionSet {
     Leave why = Leave::kDeleted;
   };
 
+  // The part of an Entry that decides whether the replica is given up, and how.
+  struct Held {
+    LogIndex since;
+    bool is_current;
+    bool is_leaving;
+  };
+
   void ReconcileAll();
   // Either may be null: the topic is new, or deleted.
   void ReconcileTopic(const TopicImage* before, const TopicImage* topic);
   void ReconcilePartition(const TopicImage& topic, int32_t index,
                           const std::shared_ptr<const TopicConfig>& config);
-  bool MayBeOnlyCopy(const PartitionImage& partition, const ReplicaImage* here) const;
+  bool MayBeOnlyCopy(const Held& held, const PartitionImage& partition,
+                     const ReplicaImage* here) const;
   void GiveUp(RaftGroupId group, Leave why);
   void AddPartition(const TopicImage& topic, int32_t index, const ReplicaImage& here,
                     const std::shared_ptr<const TopicConfig>& config);
@@ -157,8 +165,7 @@ class PartitionSet {
   void TellConfig(const Entry& entry);
   // `here`: the replica that the newest image has on this broker, or null.
   void ForgetLeft(RaftGroupId group, const ReplicaImage* here);
-  // Whether what is open of the group is a replica that has left since.
-  bool IsAnother(RaftGroupId group, const ReplicaImage& here) const;
+  std::optional<Held> HeldOf(RaftGroupId group) const;
   // Tells a partition that is here where it is to go; false when it is not here.
   bool Redirect(const PartitionImage& image, const ReplicaImage& here);
   void Tell(const Entry& entry);

@@ -13,6 +13,7 @@ from support.admin_client import alter
 from support.cluster import PATIENCE, Broker, Cluster, eventually
 from support.failover import terminate
 from support.layouts import with_controllers
+from support.one_partition import recover
 from support.two_replicas import await_members, create, move, produce, stored, wait_leader
 from support.writer import Writers
 from tools.cluster import wire
@@ -329,6 +330,20 @@ def test_a_dead_replica_moves_away_after_the_witness_has_lost_its_disk(make_clus
     cluster.wait_ready()
     target = [*range(1, count), count + 2]
     move(cluster[1], {"alone": target})
+    eventually(lambda: list(cluster.replicas("alone")[0]) == target, 60, "the reassignment")
+    assert stored(cluster, "alone") == ["first"]
+
+
+@pytest.mark.parametrize("count", [2, pytest.param(4, marks=pytest.mark.extended)])
+def test_a_move_ends_after_a_recovery_without_the_outgoing_replica_and_the_witness(make_cluster, count):
+    cluster = make_cluster(count + 3).start()
+    create(cluster, "alone", list(range(1, count + 1)), min_insync_replicas="1")
+    cluster[count].kill()
+    produce(cluster, "alone", "first")
+    cluster[count + 1].kill()
+    target = [*range(1, count), count + 2]
+    move(cluster[1], {"alone": target})
+    recover(cluster[1], "--lost", f"{count},{count + 1}")
     eventually(lambda: list(cluster.replicas("alone")[0]) == target, 60, "the reassignment")
     assert stored(cluster, "alone") == ["first"]
 

@@ -99,18 +99,56 @@ TEST(MembershipPlanTest, AnExcludedVoterThatHasLostItsDiskLeavesWithTheWitnessIn
             (Configuration{current.voters, {}, {Learner(2, 22)}, 7, current.witness}));
 }
 
-TEST(MembershipPlanTest, OnlyAnExcludedVoterThatIsToLeaveCanBeRemovedWithoutTheWitness) {
-  Configuration current{{Of(1), Of(2)}, {}, {}, 6};
-  current.witness = {NodeId(3), Incarnation(3), /*excluded=*/NodeId(2)};
-  const WantedMembers moved{7, {Of(1), Of(4)}, {}, Of(3)};
-  EXPECT_EQ(StepWithoutWitness(current, moved), (Configuration{{Of(1)}, {}, {}, 6}));
-  EXPECT_EQ(StepWithoutWitness(current, {7, {Of(1), Of(2)}, {}, Of(4)}), std::nullopt);
-  current.witness->excluded = kNoNode;
-  EXPECT_EQ(StepWithoutWitness(current, moved), std::nullopt);
-  // The new quorum {1, 5} and the old one {2, 6, witness} would have no common member.
-  current.voters = {Of(1), Of(2), Of(5), Of(6)};
-  current.witness->excluded = NodeId(2);
-  EXPECT_EQ(StepWithoutWitness(current, moved), std::nullopt);
+// Replica 2 is excluded and down, and is being moved to node 4. Node 3 is the witness.
+class WitnessStepTest : public ::testing::Test {
+ protected:
+  WitnessStepTest() { current_.witness = {NodeId(3), Incarnation(3), /*excluded=*/NodeId(2)}; }
+
+  Configuration Planned() const {
+    return *NextConfiguration(current_, true, wanted_, [](NodeId) { return true; });
+  }
+  std::optional<Configuration> Step() const {
+    return StepThatCanCommit(current_, Planned(), wanted_, view_);
+  }
+
+  Configuration current_{{Of(1), Of(2)}, {}, {}, 6};
+  WantedMembers wanted_{7, {Of(1), Of(4)}, {}, Of(3)};
+  std::set<NodeId> down_{NodeId(2)};
+  bool has_seat_ = true;
+  NodeView view_{.is_available = [this](NodeId node) { return !down_.contains(node); },
+                 .has_seat = [this](const WitnessSeat&) { return has_seat_; },
+                 .witness_refuses_excluded = true};
+};
+
+TEST_F(WitnessStepTest, AStepWaitsForAWitnessThatMayReturn) {
+  EXPECT_EQ(Step(), Planned());
+  has_seat_ = false;
+  EXPECT_EQ(Step(), std::nullopt);
+  has_seat_ = true;
+  down_.insert(NodeId(3));
+  EXPECT_EQ(Step(), std::nullopt);
+  current_.witness->excluded = kNoNode;
+  EXPECT_EQ(Step(), Planned());
+}
+
+TEST_F(WitnessStepTest, ALostWitnessLeavesOnlyWithAVoterThatItRefusesAndThatIsToLeave) {
+  view_.lost = {NodeId(3)};
+  EXPECT_EQ(Step(), (Configuration{{Of(1)}, {}, {}, 6}));
+  view_.witness_refuses_excluded = false;
+  EXPECT_EQ(Step(), std::nullopt);
+  view_.witness_refuses_excluded = true;
+  wanted_ = {7, {Of(1), Of(2)}, {}, Of(4)};
+  EXPECT_EQ(Step(), std::nullopt);
+}
+
+// After one step, the new quorum {1, 5} and the old one {2, 6, witness} would be disjoint.
+TEST_F(WitnessStepTest, FourVotersNeedThreeOfThemWithoutTheWitness) {
+  current_.voters = {Of(1), Of(2), Of(5), Of(6)};
+  wanted_.voters = {Of(1), Of(4), Of(5), Of(6)};
+  view_.lost = {NodeId(3)};
+  EXPECT_EQ(Step(), Planned());
+  down_.insert(NodeId(6));
+  EXPECT_EQ(Step(), std::nullopt);
 }
 
 // A leader that has not heard of the latest wish must not undo what was done for it.

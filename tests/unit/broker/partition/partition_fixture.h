@@ -123,7 +123,7 @@ class PartitionFixture : public ::testing::Test, protected ReplicaEvents {
        .members = [this](RaftGroupId, LogIndex version) { members_reported_.push_back(version); },
        .ended = [] {},
        .isr_changed = [this] { OnProgress(); },
-       .incarnation_of = [](NodeId) { return Incarnation(0); }}};
+       .directory_state = [](NodeId, Incarnation) { return DirectoryState::kUnknown; }}};
 };
 
 }  // namespace garam
