@@ -91,9 +91,9 @@ std::optional<absl::StatusOr<std::string>> WithoutFenced(const MetadataImage& im
   if (leader == kNoNode) {
     if (survivors.unreported || survivors.some_down || survivors.best == kNoNode)
       return std::nullopt;
-  } else if (partition.replicas.size() == 2 && partition.target.empty() &&
-             NodesOf(remaining) == std::vector{leader}) {
-    // The leader has every record, but cannot change the members if its witness is lost too.
+  } else if (partition.target.empty() && 2 * remaining.size() == partition.replicas.size() &&
+             std::ranges::contains(remaining, leader, &ReplicaImage::node)) {
+    // Every commit needs this leader, but it cannot change the members if its witness is lost too.
     survivors.best = leader;
     survivors.is_lossless = true;
   } else {

@@ -348,6 +348,19 @@ def test_a_move_ends_after_a_recovery_without_the_outgoing_replica_and_the_witne
     assert stored(cluster, "alone") == ["first"]
 
 
+def test_two_of_four_replicas_continue_after_a_recovery_without_the_witness(make_cluster):
+    cluster = make_cluster(5).start()
+    create(cluster, "alone", [1, 2, 3, 4], min_insync_replicas="3")
+    cluster[4].kill()
+    produce(cluster, "alone", "first")
+    for node in 5, 3:
+        cluster[node].kill()
+    recover(cluster[1], "--lost", "3,4,5")
+    eventually(lambda: list(cluster.replicas("alone")[0]) == [1, 2], 60, "the lost replicas are removed")
+    produce(cluster, "alone", "second")
+    assert stored(cluster, "alone") == ["first", "second"]
+
+
 def test_replicas_move_to_an_emptied_witness_without_elections(make_cluster):
     cluster = make_cluster(3).start()
     topics = [f"moved-{number}" for number in range(8)]

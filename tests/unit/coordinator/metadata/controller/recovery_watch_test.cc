@@ -48,6 +48,20 @@ TEST_F(RecoveryWatchTest, APartitionWithALeaderMovesToItsRemainingReplicasAndGro
   EXPECT_EQ(image_->short_of_replicas().size(), 0U);
 }
 
+TEST_F(RecoveryWatchTest, ALeaderWithHalfOfTheReplicasRestartsThePartitionWithoutLoss) {
+  group_ =
+      Create({.name = "four", .assignments = {{.partition = 0, .replicas = Ids({1, 2, 4, 5})}}})
+          ->partitions[0]
+          .group;
+  leaders_[group_] = {NodeId(2), Term(2)};
+  Fence({4, 5});
+  ASSERT_EQ(RemoveFenced(), 1U);
+  ASSERT_TRUE(partition().recovery.has_value());
+  EXPECT_EQ(partition().recovery->leader, NodeId(2));
+  EXPECT_EQ(partition().recovery->term, Term(2) + raft::kLosslessRecoveryTermStep);
+  EXPECT_EQ(NodesOf(partition().replicas), Ids({1, 2}));
+}
+
 TEST_F(RecoveryWatchTest, APartitionWithoutALeaderWaitsForEveryRemainingReplica) {
   Fence({3});
   Report(group_, 1, 2, 10);
