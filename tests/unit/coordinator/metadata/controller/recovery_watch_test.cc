@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "coordinator/metadata/controller/drain.h"
+#include "raft/limits.h"
 #include "tests/unit/coordinator/metadata/controller/recovery_fixture.h"
 
 namespace garam {
