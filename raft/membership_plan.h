@@ -41,13 +41,13 @@ std::optional<Configuration> NextConfiguration(const Configuration& current, boo
                                                const WantedMembers& wanted,
                                                const std::function<bool(NodeId)>& caught_up);
 
-// What a leader knows of the other nodes.
+// The state of the other nodes, as the leader sees it.
 struct NodeView {
   std::function<bool(NodeId)> is_available;  // It is up and does not hang.
   // Whether a handshake has shown that the node runs with the seat's data directory.
   std::function<bool(const WitnessSeat&)> has_seat;
   std::set<NodeId> lost{};  // The voters and witnesses whose state is gone.
-  // The witness has stored the exclusion for this leader, and all elections are clean.
+  // With two voters: the witness has stored the exclusion, and all elections are clean.
   bool witness_refuses_excluded = false;
 };
 

@@ -1,4 +1,4 @@
-// What a broker knows of another node's data directory.
+// The state of another node's data directory.
 #pragma once
 
 namespace garam {

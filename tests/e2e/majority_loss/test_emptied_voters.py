@@ -3,9 +3,10 @@ import shutil
 
 import pytest
 
-from support import garam_tools, one_partition
+from support import garam_tools
 from support.cluster import await_line, eventually, refusal
 from support.layouts import health, with_controllers
+from support.majority_loss import recover_through
 from support.one_partition import address, assert_whole, read, write
 from support.releases import broker_of
 
@@ -22,7 +23,7 @@ def empty(nodes):
 
 
 def recover(broker, lost):
-    one_partition.recover(broker, "--lost", ",".join(str(node.node) for node in lost))
+    recover_through(broker, "--lost", ",".join(str(node.node) for node in lost))
 
 
 def recovered_pair(make_cluster, settings):

@@ -8,7 +8,8 @@ from support import garam_tools
 from support.cluster import await_line, eventually
 from support.copies import garam
 from support.layouts import health, with_controllers
-from support.one_partition import address, assert_whole, read, recover, write
+from support.majority_loss import recover_through
+from support.one_partition import address, assert_whole, read, write
 
 
 def start_without_directories(brokers, tmp_path):
@@ -114,7 +115,7 @@ def test_a_directory_that_returns_after_an_empty_start_keeps_the_files(make_clus
     cluster[2].kill()
     create_on(cluster[1], "meanwhile", "1")
     start_on(cluster[2], tmp_path / "wrong")
-    recover(cluster[1], "--allow-empty")
+    recover_through(cluster[1], "--allow-empty")
     write(cluster[1], "after")
     start_on(cluster[2], cluster[2].data)
     eventually(lambda: b"before" in kept_logs(cluster[2]))
@@ -130,7 +131,7 @@ def test_a_directory_that_returns_to_a_metadata_snapshot_keeps_the_files(make_cl
     create_on(cluster[1], "orders", "2")
     write(cluster[1], "before")
     start_on(cluster[2], tmp_path / "wrong")
-    recover(cluster[1], "--allow-empty")
+    recover_through(cluster[1], "--allow-empty")
     move_to(cluster[1], tmp_path, 1)
     eventually(lambda: cluster.replicas("orders") == [[1]])
     for number in range(12):
@@ -161,6 +162,6 @@ def test_a_directory_that_returns_keeps_the_files_of_an_unfinished_reassignment(
     start_on(cluster[2], cluster[2].data)
     eventually(lambda: b"only on broker 2" in kept_logs(cluster[2]))
     eventually(lambda: cluster.leaders("orders", node=1)[0] == -1, what="the closed replica is not the leader")
-    recover(cluster[1])
+    recover_through(cluster[1])
     assert health(cluster[1], "--wait", "60").code == 0
     assert len(read(cluster[1])) == 12

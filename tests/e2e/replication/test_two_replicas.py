@@ -13,7 +13,7 @@ from support.admin_client import alter
 from support.cluster import PATIENCE, Broker, Cluster, eventually
 from support.failover import terminate
 from support.layouts import with_controllers
-from support.one_partition import recover
+from support.majority_loss import recover_through
 from support.two_replicas import await_members, create, move, produce, stored, wait_leader
 from support.writer import Writers
 from tools.cluster import wire
@@ -343,7 +343,7 @@ def test_a_move_ends_after_a_recovery_without_the_outgoing_replica_and_the_witne
     cluster[count + 1].kill()
     target = [*range(1, count), count + 2]
     move(cluster[1], {"alone": target})
-    recover(cluster[1], "--lost", f"{count},{count + 1}")
+    recover_through(cluster[1], "--lost", f"{count},{count + 1}")
     eventually(lambda: list(cluster.replicas("alone")[0]) == target, 60, "the reassignment")
     assert stored(cluster, "alone") == ["first"]
 
@@ -355,7 +355,7 @@ def test_two_of_four_replicas_continue_after_a_recovery_without_the_witness(make
     produce(cluster, "alone", "first")
     for node in 5, 3:
         cluster[node].kill()
-    recover(cluster[1], "--lost", "3,4,5")
+    recover_through(cluster[1], "--lost", "3,4,5")
     eventually(lambda: list(cluster.replicas("alone")[0]) == [1, 2], 60, "the lost replicas are removed")
     produce(cluster, "alone", "second")
     assert stored(cluster, "alone") == ["first", "second"]

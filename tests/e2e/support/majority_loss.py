@@ -59,6 +59,12 @@ def recover(cluster, *words, code=0):
     return json.loads(ended.out)
 
 
+def recover_through(broker, *options):
+    """Repeats the command against one broker until it succeeds."""
+    words = ["recover", *options, "--yes", "--brokers", f"{HOST}:{broker.port}"]
+    eventually(lambda: garam_tools.run_words("cluster", words).code == 0, 30, "a recovery", pause=0.2)
+
+
 def values_of(cluster, topic):
     return sorted(kcat.consume(address(cluster), topic, "%s\n"))
 

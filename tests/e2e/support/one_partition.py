@@ -1,6 +1,5 @@
-"""Writes, reads and recovers the topic "orders" through one broker."""
-from support import garam_tools, kcat
-from support.cluster import eventually
+"""Writes and reads the topic "orders" through one broker."""
+from support import kcat
 from support.layouts import health
 from tools.cluster.ports import HOST
 
@@ -15,11 +14,6 @@ def write(broker, value):
 
 def read(broker):
     return kcat.consume(address(broker), "orders", "%s\n")
-
-
-def recover(broker, *options):
-    words = ["recover", *options, "--yes", "--brokers", address(broker)]
-    eventually(lambda: garam_tools.run_words("cluster", words).code == 0, 30, "a recovery", pause=0.2)
 
 
 def assert_whole(broker):
