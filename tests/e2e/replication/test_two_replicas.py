@@ -298,13 +298,19 @@ def test_a_replica_and_then_the_witness_lose_their_disks(make_cluster, request):
     assert stored(cluster, "alone") == ["first", "second"]
 
 
+def kill_witness(cluster, node):
+    """Until broker 1 has noticed, it could propose a configuration that needs the witness."""
+    cluster[node].kill()
+    eventually(lambda: node not in cluster.metadata(node=1).brokers, what=f"broker {node} is down")
+
+
 def test_an_unregistered_witness_returns_empty_while_a_replica_is_down(make_cluster):
     """Broker 3 is the witness, and cannot agree to its replacement by broker 4."""
     cluster = make_cluster(5).start()
     create(cluster, "alone", [1, 2], min_insync_replicas="1")
     cluster[2].kill()
     produce(cluster, "alone", "first")
-    cluster[3].kill()
+    kill_witness(cluster, 3)
     words = ["unregister", "--bootstrap-server", f"{HOST}:{cluster[1].port}", "--id", "3"]
     eventually(lambda: garam_tools.run_words("kafka-cluster", words).code == 0)
     copies.garam(cluster, "topic", "create", "other")  # The controller chooses witnesses before it responds.
@@ -340,7 +346,7 @@ def test_a_move_ends_after_a_recovery_without_the_outgoing_replica_and_the_witne
     create(cluster, "alone", list(range(1, count + 1)), min_insync_replicas="1")
     cluster[count].kill()
     produce(cluster, "alone", "first")
-    cluster[count + 1].kill()
+    kill_witness(cluster, count + 1)
     target = [*range(1, count), count + 2]
     move(cluster[1], {"alone": target})
     recover_through(cluster[1], "--lost", f"{count},{count + 1}")
