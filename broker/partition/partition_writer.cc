@@ -256,8 +256,8 @@ void PartitionWriter::Reject(PendingBatch& pending, absl::Status reason) {
 }
 
 // A client that is told of a sequence gap starts a new epoch, and could write records twice. So the
-// leader does not report a gap that a retry will fill. It also confirms its leadership first,
-// because a deposed leader may lack newer batches of the producer.
+// leader does not report a gap that its own retriable error has caused. It also confirms its
+// leadership first, because a deposed leader may lack newer batches of the producer.
 void PartitionWriter::RejectSequenceGap(PendingBatch& pending, const ProducerBatch& batch,
                                         absl::Status gap) {
   if (const std::optional<Errc> error = rejected_.ErrorBefore(batch)) {

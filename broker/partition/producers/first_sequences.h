@@ -4,7 +4,7 @@
 // An unknown producer may start at any sequence number. Suppose that its first batch fails with a
 // retriable error and its second one, already in flight, is stored. The retry of the first would
 // then be out of order, and could never be stored. The leader therefore rejects the later batches
-// as out of order until the earliest one has been retried.
+// until the earliest one has been retried.
 //
 // Threads: the partition's shard.
 // Memory:  about 40 bytes per producer, for at most 2 * kKept producers.

@@ -5,7 +5,7 @@
 // the same error instead of a sequence gap, so the client retries both with their sequence numbers.
 //
 // Threads: the partition's shard.
-// Memory:  about 25 bytes per producer, for at most 2 * kKept producers.
+// Memory:  about 50 bytes per producer, for at most 2 * kKept producers.
 #pragma once
 
 #include <cstddef>
