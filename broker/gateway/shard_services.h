@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "broker/broker.h"
+#include "broker/gateway/failed_batches.h"
 #include "broker/gateway/incoming_memory.h"
 #include "broker/gateway/request_counts.h"
 #include "broker/gateway/share_sessions.h"
@@ -62,6 +63,7 @@ struct ShardServices {
   SystemRandom random;
   FetchSessions sessions;
   const std::shared_ptr<ShareSessions> share_sessions;  // The same for all shards.
+  FailedBatches failed_batches;
   RequestCounts counts;
   SoftwareCounts software;
   BlockingPool* send_pool = nullptr;  // For responses with segment ranges. Null: there are none.

@@ -84,8 +84,8 @@ void PartitionWriter::Produce(Bytes batch, Acks acks, MonoTime deadline, Produce
   }
   if (!status.ok()) {
     traffic.produces_refused.Add();
-    PendingBatch pending{std::move(batch), acks, deadline, std::move(done)};
-    return Reject(pending, std::move(status));
+    std::move(done)(std::move(status));
+    return;
   }
   if (batch.size() <= kCopyBytesMax) batch = Bytes::Copy(batch.view());
   ProposeOrQueue(
@@ -162,11 +162,7 @@ bool PartitionWriter::Propose(PendingBatch& pending) {
   if (!producers_.ready()) return false;
   const absl::StatusOr<std::optional<ProducerState::Original>> original = producers_.Check(batch);
   if (!original.ok()) {
-    if (ErrcOf(original.status()) == Errc::kOutOfOrderSequence) {
-      RejectSequenceGap(pending, batch, original.status());
-    } else {
-      Reject(pending, original.status());
-    }
+    Reject(pending, original.status());
     return true;
   }
   if (batch.marker()) joining_.OnMarker(batch);
@@ -192,9 +188,9 @@ bool PartitionWriter::Propose(PendingBatch& pending) {
     const int16_t epoch = producers_.state().OpenTransactionOf(batch.producer_id)->epoch;
     return ProposeAbort({batch.producer_id, epoch}) && ProposeNew(pending);
   }
-  Reject(pending, MakeError(Errc::kNotEnoughReplicas,
-                            "the transaction ended or the leader changed while the request was in "
-                            "progress; try again"));
+  std::move(pending.done)(MakeError(
+      Errc::kNotEnoughReplicas,
+      "the transaction ended or the leader changed while the request was in progress; try again"));
   return true;
 }
 
@@ -249,24 +245,14 @@ bool PartitionWriter::Permits(const TransactionPermit& permit, const ProducerBat
                        : joining_.TicketOf(producer) == permit.ticket;
 }
 
-// Fails a batch that has not been appended.
+// A deposed leader may lack newer batches of the producer, so confirm the leadership before
+// reporting a sequence gap. After a false report, the client would start a new epoch and could
+// write records twice.
 void PartitionWriter::Reject(PendingBatch& pending, absl::Status reason) {
-  rejected_.Add(ProducerBatch::Of(RecordBatchView(pending.batch.data())), ErrcOf(reason));
-  std::move(pending.done)(std::move(reason));
-}
-
-// A client that is told of a sequence gap starts a new epoch, and could write records twice. So the
-// leader does not report a gap that its own retriable error has caused. It also confirms its
-// leadership first, because a deposed leader may lack newer batches of the producer.
-void PartitionWriter::RejectSequenceGap(PendingBatch& pending, const ProducerBatch& batch,
-                                        absl::Status gap) {
-  if (const std::optional<Errc> error = rejected_.ErrorBefore(batch)) {
-    return Reject(pending,
-                  MakeError(*error, "the producer's previous batch has failed; retry both"));
-  }
-  ConfirmLeader(pending.deadline, [gap = std::move(gap), done = std::move(pending.done)](
+  if (ErrcOf(reason) != Errc::kOutOfOrderSequence) return std::move(pending.done)(reason);
+  ConfirmLeader(pending.deadline, [reason = std::move(reason), done = std::move(pending.done)](
                                       const absl::Status& confirmed) mutable {
-    std::move(done)(confirmed.ok() ? gap : confirmed);
+    std::move(done)(confirmed.ok() ? reason : confirmed);
   });
 }
 
@@ -319,7 +305,7 @@ bool PartitionWriter::ProposeNew(PendingBatch& pending) {
   const absl::StatusOr<LogIndex> index = replica.Propose(term, std::move(entries));
   if (!index.ok()) {
     if (ErrcOf(index.status()) == Errc::kThrottled) return false;
-    Reject(pending, index.status());
+    std::move(pending.done)(index.status());
     return true;
   }
   // The waiter and the producer state identify the batch by this index.
@@ -401,9 +387,9 @@ void PartitionWriter::Expire() {
   const MonoTime now = context_.shard.now();
   waiters_.Expire(now);
   for (PendingBatch& expired : TakeExpired(queued_, now)) {
-    Reject(expired, MakeError(Errc::kTimedOut,
-                              "the batch timed out before it was appended, because replication is "
-                              "too far behind"));
+    std::move(expired.done)(MakeError(
+        Errc::kTimedOut,
+        "the batch timed out before it was appended, because replication is too far behind"));
   }
   for (PendingDeletion& expired : TakeExpired(queued_deletions_, now)) {
     std::move(expired.done)(MakeError(
@@ -420,7 +406,7 @@ void PartitionWriter::Expire() {
 }
 
 void PartitionWriter::FailQueued(const absl::Status& reason) {
-  for (PendingBatch& pending : std::exchange(queued_, {})) Reject(pending, reason);
+  for (PendingBatch& pending : std::exchange(queued_, {})) std::move(pending.done)(reason);
 }
 
 void PartitionWriter::Fail(const absl::Status& reason) {

@@ -22,7 +22,6 @@
 #include "broker/partition/producer_keeper.h"
 #include "broker/partition/producers/joining_producers.h"
 #include "broker/partition/producers/lost_markers.h"
-#include "broker/partition/producers/rejected_batches.h"
 #include "common/alarm.h"
 #include "common/records/record_batch.h"
 #include "storage/log/segment_info.h"
@@ -125,7 +124,6 @@ class PartitionWriter {
   bool ProposeRestored(PendingBatch& pending);
   bool ProposeNew(PendingBatch& pending);
   void Reject(PendingBatch& pending, absl::Status reason);
-  void RejectSequenceGap(PendingBatch& pending, const ProducerBatch& batch, absl::Status gap);
   void AcknowledgeDuplicate(PendingBatch& pending, const ProducerState::Original& original);
   bool NeedsRoll(const RecordBatchView& batch);
   void BeginSegment(LogIndex base);
@@ -148,7 +146,6 @@ class PartitionWriter {
   std::list<PendingDeletion> queued_deletions_;
   std::deque<LeaderCheck> leader_checks_;
   JoiningProducers joining_;
-  RejectedBatches rejected_;  // Also those that arrived while this replica was a follower.
   ProduceWaiters waiters_;
   Alarm deadline_;  // The earliest deadline of all pending requests.
   // The active segment as it will be once the entries up to planned_through_ are appended.

@@ -5,6 +5,8 @@
 
 #include "client/core/errors.h"
 
+#include "common/records/sequence.h"
+
 namespace garam::producer {
 namespace {
 
@@ -13,10 +15,6 @@ using State = QueuedBatch::State;
 
 // A larger batch grows as it fills, so that idle partitions hold little memory.
 constexpr size_t kReservedBytesMax = 64 << 10;
-
-int32_t SequenceAfter(int32_t sequence, size_t records) {
-  return static_cast<int32_t>((static_cast<size_t>(sequence) + records) & INT32_MAX);
-}
 
 bool Fits(const Batch& batch, const EncodedRecord& record, size_t bytes_max) {
   return batch.size_bytes() + batch.BytesOf(record) <= bytes_max;
@@ -84,7 +82,8 @@ QueuedBatch* PartitionQueue::Take(size_t bytes_max, MonoTime now) {
   if (batch->records.size_bytes() > bytes_max) return nullptr;
   if (settings_.is_idempotent && batch->stamp.sequence < 0) {
     batch->stamp = next_stamp_;
-    next_stamp_.sequence = SequenceAfter(next_stamp_.sequence, batch->records.count());
+    next_stamp_.sequence =
+        SequenceAfter(next_stamp_.sequence, static_cast<int64_t>(batch->records.count()));
   }
   batch->is_closed = true;
   batch->state = State::kInFlight;
@@ -105,7 +104,8 @@ PartitionQueue::Position PartitionQueue::Split(Position batch) {
     const EncodedRecord record = batch->records.record(i);
     if (parts.empty() || !Fits(parts.back().records, record, batch_bytes_max_)) {
       ProducerStamp stamp = batch->stamp;
-      if (stamp.sequence >= 0) stamp.sequence = SequenceAfter(stamp.sequence, i);
+      if (stamp.sequence >= 0)
+        stamp.sequence = SequenceAfter(stamp.sequence, static_cast<int64_t>(i));
       parts.push_back(
           {.partition = partition_, .created = batch->created, .is_closed = true, .stamp = stamp});
     }

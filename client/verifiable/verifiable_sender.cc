@@ -10,6 +10,7 @@
 #include "client/requests/topics.h"
 #include "common/records/codec_names.h"
 #include "common/records/compression.h"
+#include "common/records/sequence.h"
 #include "proto/kafka/init_producer_id.h"
 
 namespace garam::client {
@@ -230,7 +231,7 @@ void VerifiableSender::Send(std::vector<Record>& records, int64_t timestamp_ms) 
       if (base.value_or(-1) >= 0) batch[i]->offset = *base + static_cast<int64_t>(i);
     }
     int32_t& sequence = sequences_[partition];
-    sequence = static_cast<int32_t>((sequence + std::ssize(batch)) & INT32_MAX);
+    sequence = SequenceAfter(sequence, std::ssize(batch));
     // The broker may or may not have the failed batch, so its sequence numbers cannot continue.
     if (!base.ok()) producer_ = {};
   }

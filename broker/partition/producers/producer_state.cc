@@ -8,6 +8,7 @@
 #include "common/check.h"
 #include "common/crc32c.h"
 #include "common/mutation.h"
+#include "common/records/sequence.h"
 #include "common/records/transaction_marker.h"
 #include "common/status.h"
 
@@ -25,11 +26,6 @@ constexpr size_t kBatchBytes = 3 * sizeof(int64_t) + 2 * sizeof(int32_t);
 // Estimates of what containers take beside their elements.
 constexpr size_t kHeapBlockBytes = 8;
 constexpr size_t kOrderBytes = 32;
-
-// Sequences count from 0 to INT32_MAX and begin at 0 again.
-int32_t SequenceAfter(int32_t sequence, int32_t steps) {
-  return static_cast<int32_t>((int64_t{sequence} + steps) & INT32_MAX);
-}
 
 absl::Status Damaged(std::string_view what) {
   return MakeError(Errc::kStorage, absl::StrCat("the producer snapshot is corrupt: ",

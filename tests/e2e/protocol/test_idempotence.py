@@ -1,12 +1,14 @@
 """Idempotent producers: what is sent again is stored once, whoever leads by then."""
 import confluent_kafka
 import kafka
+import pytest
 
 from support.cluster import eventually
+from support.two_replicas import move
 from tools.cluster import wire
 
 WAIT = 60
-OUT_OF_ORDER_SEQUENCE, INVALID_PRODUCER_EPOCH = 45, 47
+NOT_LEADER_OR_FOLLOWER, OUT_OF_ORDER_SEQUENCE, INVALID_PRODUCER_EPOCH = 6, 45, 47
 
 
 class Producer:
@@ -86,6 +88,27 @@ def test_the_next_leader_and_the_next_start_know_the_producer(three):
     assert producer.send(2, [b"c"]) == (wire.NONE, 2)
     assert producer.send(3, [b"d"]) == (wire.NONE, 3)
     assert values(three, "known") == [b"a", b"b", b"c", b"d"]
+
+
+@pytest.mark.garam_only
+def test_the_batch_after_a_retriable_error_gets_that_error_instead_of_a_gap(three):
+    three.create_topic("moved", 1, 1)
+    producer, other = Producer(three, "moved"), Producer(three, "moved")
+    assert producer.send(0, [b"a"]) == (wire.NONE, 0)
+    node = three.leader("moved").node % 3 + 1
+    with three[node].connect() as connection:
+        def error(sequence):
+            batch = wire.batch([b"%d" % sequence], producer=(producer.id, producer.epoch, sequence))
+            return connection.produce("moved", 0, batch).error
+
+        assert error(1) == NOT_LEADER_OR_FOLLOWER
+        move(three[node], {"moved": [node]})
+        eventually(lambda: three.leader("moved").node == node, WAIT, "the partition has moved")
+        assert other.send(0, [b"b"]) == (wire.NONE, 1)
+        assert [error(2), error(3)] == [NOT_LEADER_OR_FOLLOWER] * 2
+        assert error(2) == OUT_OF_ORDER_SEQUENCE
+        assert [error(1), error(2), error(3)] == [wire.NONE] * 3
+    assert values(three, "moved") == [b"a", b"b", b"1", b"2", b"3"]
 
 
 def test_librdkafka_stores_each_record_once_while_leaders_are_killed(three):

@@ -279,10 +279,9 @@ TEST_F(ProducerKeeperTest, NoIdempotentBatchOvertakesAFirstOneThatThePartitionRe
   EXPECT_THAT(Produce(Batch(kWriter, 7)), FailsWith(Errc::kNotEnoughReplicas));
   EXPECT_THAT(Produce(Batch(gives_up, 7)), FailsWith(Errc::kNotEnoughReplicas));
   require(1);
-  EXPECT_THAT(Produce(Batch(kWriter, 8)), FailsWith(Errc::kNotEnoughReplicas));
+  EXPECT_THAT(Produce(Batch(kWriter, 8)), FailsWith(Errc::kOutOfOrderSequence));
   EXPECT_THAT(Produce(Batch(kWriter, 7)), IsOk());
   EXPECT_THAT(Produce(Batch(kWriter, 8)), IsOk());
-  EXPECT_THAT(Produce(Batch(gives_up, 8)), FailsWith(Errc::kNotEnoughReplicas));
   EXPECT_THAT(Produce(Batch(gives_up, 8)), FailsWith(Errc::kOutOfOrderSequence));
   cluster_.clock().Advance(FirstSequences::kAwaitedFor);
   EXPECT_THAT(Produce(Batch(gives_up, 8)), IsOk());

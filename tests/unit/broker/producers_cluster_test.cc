@@ -29,33 +29,15 @@ class ProducersTest : public ::testing::Test {
              int16_t epoch = 0) {
     const NodeId leader = cluster_.LeaderOf("t");
     if (leader == kNoNode) return false;
-    OfferTo(leader, sequence, value, std::move(answer), epoch);
-    return true;
-  }
-  void OfferTo(NodeId broker, int32_t sequence, const std::string& value,
-               std::shared_ptr<Answer> answer, int16_t epoch = 0) {
     BatchBuilder batch;
     batch.records[0].value = value;
     batch.producer_id = 5;
     batch.producer_epoch = epoch;
     batch.base_sequence = sequence;
-    cluster_.PartitionOn(broker, "t")
+    cluster_.PartitionOn(leader, "t")
         ->Produce(batch.Build(), Acks::kAll, cluster_.clock().Mono() + Millis(30'000),
                   [answer](absl::StatusOr<ProduceResult> result) { *answer = std::move(result); });
-  }
-  // Sends one request, without a retry.
-  std::optional<Errc> ErrorFrom(NodeId broker, int32_t sequence) {
-    auto response = std::make_shared<Answer>();
-    OfferTo(broker, sequence, "v", response);
-    EXPECT_TRUE(cluster_.RunUntil([&] { return response->has_value(); }));
-    return ErrorIn(response->value());
-  }
-  // A follower rejects the batch with `sequence`, and then becomes the leader.
-  NodeId RejectAndLead(int32_t sequence) {
-    const NodeId follower(cluster_.LeaderOf("t").value() % 3 + 1);
-    EXPECT_EQ(ErrorFrom(follower, sequence), Errc::kNotLeader);
-    EXPECT_TRUE(cluster_.LetLead("t", follower));
-    return follower;
+    return true;
   }
   // Sends it, to the next leader where there is another one by then, until it is answered.
   absl::StatusOr<ProduceResult> Send(int32_t sequence, const std::string& value,
@@ -91,24 +73,6 @@ TEST_F(ProducersTest, WhatIsSentAgainIsStoredOnce) {
   EXPECT_THAT(cluster_.ReadAll("t"),
               ElementsAre(Pair(Offset(0), HasSubstr("a")), Pair(Offset(1), HasSubstr("b")),
                           Pair(Offset(2), HasSubstr("c")), Pair(Offset(3), HasSubstr("d"))));
-}
-
-TEST_F(ProducersTest, BatchesInFlightBehindARejectedOneGetItsError) {
-  OffsetOf(0, "a");
-  const NodeId leader = RejectAndLead(1);
-  EXPECT_EQ(ErrorFrom(leader, 2), Errc::kNotLeader);
-  EXPECT_EQ(ErrorFrom(leader, 3), Errc::kNotLeader);
-  for (int32_t sequence = 1; sequence <= 4; ++sequence) {
-    EXPECT_EQ(ErrorFrom(leader, sequence), std::nullopt) << sequence;
-  }
-}
-
-TEST_F(ProducersTest, AGapThatNoRetryFillsIsReported) {
-  OffsetOf(0, "a");
-  const NodeId leader = RejectAndLead(1);
-  EXPECT_EQ(ErrorFrom(leader, 3), Errc::kOutOfOrderSequence);
-  EXPECT_EQ(ErrorFrom(leader, 2), Errc::kNotLeader);
-  EXPECT_EQ(ErrorFrom(leader, 2), Errc::kOutOfOrderSequence);
 }
 
 TEST_F(ProducersTest, ADuplicateWaitsForItsOriginal) {

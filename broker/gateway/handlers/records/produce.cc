@@ -138,9 +138,13 @@ class ProduceOperation : public std::enable_shared_from_this<ProduceOperation> {
   }
 
  private:
-  struct Place {
+  struct Position {
     size_t topic;
     size_t partition;
+  };
+  // The position of a batch in the request, and what is left of its header when it fails.
+  struct Place : Position {
+    BatchSequences sequences;
   };
   // A batch and where it goes to.
   struct Sent {
@@ -150,8 +154,14 @@ class ProduceOperation : public std::enable_shared_from_this<ProduceOperation> {
     Bytes batch;
   };
 
-  ProduceResponse::PartitionProduceResponse& At(Place place) {
+  ProduceResponse::PartitionProduceResponse& At(Position place) {
     return response_.responses[place.topic].partition_responses[place.partition];
+  }
+  // Call it before the batch is handed to its partition.
+  Place PlaceOf(Position at) const {
+    const std::optional<Bytes>& records = topics_[at.topic].partition_data[at.partition].records;
+    if (!records || !IsSingleBatch(*records)) return {at, {}};
+    return {at, BatchSequences::Of(RecordBatchView(records->data()))};
   }
 
   static bool HasTransactionalFlag(const std::optional<Bytes>& records) {
@@ -187,7 +197,8 @@ class ProduceOperation : public std::enable_shared_from_this<ProduceOperation> {
       const absl::Status access =
           by_id ? checks.Check(topics_[topic].topic_id) : checks.Check(topics_[topic].name);
       if (access.ok()) continue;
-      for (size_t i = 0; i < topics_[topic].partition_data.size(); ++i) Fail({topic, i}, access);
+      for (size_t i = 0; i < topics_[topic].partition_data.size(); ++i)
+        Fail(PlaceOf({topic, i}), access);
     }
   }
 
@@ -220,12 +231,13 @@ class ProduceOperation : public std::enable_shared_from_this<ProduceOperation> {
         const ProducerIdentity producer{batch.producer_id(), batch.producer_epoch()};
         if (places.empty()) join.producer = producer;
         if (producer != join.producer) {
-          Fail({topic, i}, MakeError(Errc::kInvalidProducerIdMapping,
-                                     "the transactional batches belong to different producers"));
+          Fail(PlaceOf({topic, i}),
+               MakeError(Errc::kInvalidProducerIdMapping,
+                         "the transactional batches belong to different producers"));
           continue;
         }
         partitions.push_back({*std::move(partition), batch.base_sequence()});
-        places.push_back({topic, i});
+        places.push_back(PlaceOf({topic, i}));
       }
     }
     if (places.empty()) return PlaceBatches();
@@ -266,7 +278,7 @@ class ProduceOperation : public std::enable_shared_from_this<ProduceOperation> {
         next_ = {next_.topic + 1, 0};
         continue;
       }
-      const Place place = next_;
+      const Place place = PlaceOf(next_);
       ++next_.partition;
       if (!PlaceBatch(place)) return;
     }
@@ -301,7 +313,7 @@ class ProduceOperation : public std::enable_shared_from_this<ProduceOperation> {
     return BatchRules{topic, request_->version(), now_wall_ms_};
   }
 
-  absl::StatusOr<std::shared_ptr<Partition>> Find(Place place) {
+  absl::StatusOr<std::shared_ptr<Partition>> Find(Position place) {
     if (!acks_.has_value()) return MakeError(Errc::kInvalidAcks, "acks must be -1, 0 or 1");
     const auto& topic = response_.responses[place.topic];
     const int32_t index = At(place).index;
@@ -387,15 +399,17 @@ class ProduceOperation : public std::enable_shared_from_this<ProduceOperation> {
             }));
   }
 
-  void Fail(Place place, const absl::Status& status) {
+  void Fail(Place place, const absl::Status& cause) {
     auto& answer = At(place);
+    const auto& topic = response_.responses[place.topic];
+    const absl::Status status = request_->services().failed_batches.OnFailure(
+        {topic.name, topic.topic_id, answer.index, place.sequences}, cause);
     answer.error_code = ToErrorCode(status);
     answer.error_message = std::string(status.message());
     answer.base_offset = -1;
     if (acks_ == Acks::kNone && first_error_.empty())
       first_error_ = absl::StrCat("produce with acks=0 failed: ", status.message());
     if (request_->version() >= kFirstProduceWithHints && LeaderHints::Wanted(status)) {
-      const auto& topic = response_.responses[place.topic];
       if (const auto hint = hints_.Find(topic.topic_id, topic.name, answer.index)) {
         answer.current_leader.leader_id = hint->leader.value();
         answer.current_leader.leader_epoch = hint->epoch.value();
@@ -423,7 +437,7 @@ class ProduceOperation : public std::enable_shared_from_this<ProduceOperation> {
   int64_t now_wall_ms_ = 0;
   std::vector<ProduceRequest::TopicProduceData> topics_;  // Until all have their place.
   absl::flat_hash_map<std::pair<size_t, size_t>, TransactionPermit> permits_;  // By place.
-  Place next_{0, 0};
+  Position next_{0, 0};
   size_t unpack_bytes_left_ = kUnpackHereBytesMax;
   bool joined_ = false;                 // It is known which batches the transaction lets in.
   bool blocks_ = false;                 // The connection's next request waits.

@@ -48,6 +48,7 @@ class FakePartition final : public Partition {
 
   void Produce(Bytes batch, Acks acks, MonoTime, ProduceDone done) override {
     if (!error.ok()) return std::move(done)(error);
+    if (!produce_error.ok()) return std::move(done)(produce_error);
     const Offset base = next_;
     PatchRecordBatch(const_cast<char*>(batch.data()), base, epoch);
     const RecordBatchView view(batch.data());
@@ -220,6 +221,7 @@ class FakePartition final : public Partition {
   std::vector<AbortedTransaction> aborted;
   std::optional<Offset> open_transaction;  // Where it begins.
   absl::Status still_leads;
+  absl::Status produce_error;
   absl::Status read_error;
   absl::Status error;
   Term epoch{3};
