@@ -13,22 +13,28 @@ size_t KeyOf(const FailedBatches::Batch& batch, int32_t sequence) {
                       batch.sequences.epoch, sequence);
 }
 
+// Every client retries these two errors. Some others are retriable in the protocol only: for
+// example, librdkafka 2.0 drops a batch after CORRUPT_MESSAGE.
+Errc ErrorAfter(kafka::ErrorCode previous) {
+  return previous == kafka::ErrorCode::kNotLeaderOrFollower ? Errc::kNotLeader
+                                                            : Errc::kNotEnoughReplicas;
+}
+
 }  // namespace
 
 absl::Status FailedBatches::OnFailure(const Batch& batch, absl::Status error) {
   if (!batch.sequences.idempotent()) return error;
   if (ErrcOf(error) == Errc::kOutOfOrderSequence) {
     const size_t key = KeyOf(batch, batch.sequences.first);
-    if (const std::optional<Errc> previous = errors_.Find(key)) {
-      // A failure is passed on once. If the client abandons the previous batch, the retry of this
-      // one is told of the gap.
+    if (const std::optional<Errc> retriable = errors_.Find(key)) {
+      // A failure counts once. If the client abandons the previous batch, the retry of this one is
+      // told of the gap.
       errors_.Erase(key);
-      error = MakeError(*previous, "the producer's previous batch has failed; retry both");
+      error = MakeError(*retriable, "the producer's previous batch has failed; retry both");
     }
   }
-  if (kafka::IsRetriable(ToErrorCode(error))) {
-    errors_.Put(KeyOf(batch, batch.sequences.next), ErrcOf(error));
-  }
+  const kafka::ErrorCode code = ToErrorCode(error);
+  if (kafka::IsRetriable(code)) errors_.Put(KeyOf(batch, batch.sequences.next), ErrorAfter(code));
   return error;
 }
 

@@ -1,9 +1,10 @@
-// The batches of idempotent producers that have recently failed with a retriable error
+// The latest batches of idempotent producers that have failed with a retriable error
 // (docs/design/producers.md).
 //
 // A producer's next batch may already be in flight, and reach the partition when the cause has
-// passed. It gets the same error instead of a sequence gap, so the client retries both batches with
-// their sequence numbers.
+// passed. It gets a retriable error instead of a sequence gap, so the client retries both batches
+// with their sequence numbers. Entries do not expire: an old one delays the report of a real gap by
+// one retry.
 //
 // Threads: one shard, which serves all requests of a connection.
 // Memory:  at most about 2 MiB.
@@ -52,8 +53,8 @@ class FailedBatches {
   absl::Status OnFailure(const Batch& batch, absl::Status error);
 
  private:
-  // By a hash of the producer, the partition and the sequence number that follows the batch. A
-  // collision would only cost a client one more retry.
+  // The error for the next batch, by a hash of its producer, partition and first sequence number. A
+  // collision has the effect of an old entry.
   RecentMap<size_t, Errc> errors_{kKept};
 };
 

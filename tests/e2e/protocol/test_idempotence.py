@@ -91,7 +91,7 @@ def test_the_next_leader_and_the_next_start_know_the_producer(three):
 
 
 @pytest.mark.garam_only
-def test_the_batch_after_a_retriable_error_gets_that_error_instead_of_a_gap(three):
+def test_the_batch_after_a_retriable_error_is_not_told_of_a_gap(three):
     three.create_topic("moved", 1, 1)
     producer, other = Producer(three, "moved"), Producer(three, "moved")
     assert producer.send(0, [b"a"]) == (wire.NONE, 0)

@@ -142,7 +142,7 @@ class ProduceOperation : public std::enable_shared_from_this<ProduceOperation> {
     size_t topic;
     size_t partition;
   };
-  // The position of a batch in the request, and what is left of its header when it fails.
+  // The position of a batch in the request, with its sequence numbers for FailedBatches.
   struct Place : Position {
     BatchSequences sequences;
   };

@@ -28,17 +28,24 @@ TEST_F(FailedBatchesTest, EveryBatchInFlightGetsTheErrorOfTheFirst) {
   }
 }
 
-TEST_F(FailedBatchesTest, TheOrderOfTheFailuresDoesNotMatter) {
-  Fail(At(2), Errc::kNotEnoughReplicas);
+TEST_F(FailedBatchesTest, AnEarlierBatchThatFailsLaterReplacesNothing) {
+  Fail(At(2), Errc::kNotLeader);
   Fail(At(1), Errc::kTimedOut);
-  EXPECT_EQ(Gap(At(3)), Errc::kNotEnoughReplicas);
+  EXPECT_EQ(Gap(At(3)), Errc::kNotLeader);
+}
+
+TEST_F(FailedBatchesTest, TheNextBatchGetsAnErrorThatEveryClientRetries) {
+  for (const Errc error : {Errc::kCorruptRecord, Errc::kThrottled, Errc::kTimedOut}) {
+    EXPECT_EQ(Fail(At(1), error), error);
+    EXPECT_EQ(Gap(At(2)), Errc::kNotEnoughReplicas) << ErrcName(error);
+  }
 }
 
 TEST_F(FailedBatchesTest, TheRetryOfABatchReportsAGapUnlessThePreviousOneFailedAgain) {
   Fail(At(1), Errc::kNotLeader);
   EXPECT_EQ(Gap(At(2)), Errc::kNotLeader);
   Fail(At(1), Errc::kStorage);
-  EXPECT_EQ(Gap(At(2)), Errc::kStorage);
+  EXPECT_EQ(Gap(At(2)), Errc::kNotEnoughReplicas);
   EXPECT_EQ(Gap(At(2)), Errc::kOutOfOrderSequence);
 }
 

@@ -32,7 +32,6 @@ class ProduceSequencesTest : public HandlerFixture, public ::testing::WithParamI
     }
     message.topic_data.push_back({"t", {}, {{0, builder.Build()}}});
     Send(message, kVersion);
-    Settle();
   }
   ErrorCode Error() {
     const auto response = Answer<kafka::ProduceResponse>(kVersion);
@@ -64,13 +63,14 @@ TEST_P(ProduceSequencesTest, TheReplicaWasAFollower) {
 TEST_P(ProduceSequencesTest, TheBrokerHadNoReplica) {
   EXPECT_EQ(ErrorOf(10), ErrorCode::kUnknownTopicOrPartition);
   AddPartition();
-  EXPECT_EQ(ErrorOfGap(12), ErrorCode::kUnknownTopicOrPartition);
+  EXPECT_EQ(ErrorOfGap(12), ErrorCode::kNotEnoughReplicas);
 }
 
 TEST_P(ProduceSequencesTest, TheBatchFailedAfterItsAppend) {
   AddPartition();
   partition_->commits_at_once = false;
   Start(10);
+  Settle();
   partition_->FailPending(MakeError(Errc::kNotLeader, ""));
   EXPECT_EQ(Error(), ErrorCode::kNotLeaderOrFollower);
   EXPECT_EQ(ErrorOfGap(12), ErrorCode::kNotLeaderOrFollower);
@@ -82,6 +82,16 @@ TEST_P(ProduceSequencesTest, TheTransactionCouldNotBeVerified) {
   broker_.join_error = MakeError(Errc::kTimedOut, "");
   EXPECT_EQ(ErrorOf(10), ErrorCode::kNotEnoughReplicas);
   broker_.join_error = absl::OkStatus();
+  EXPECT_EQ(ErrorOfGap(12), ErrorCode::kNotEnoughReplicas);
+}
+
+// Both errors make the gateway ask the partition for its log start offset.
+TEST_P(ProduceSequencesTest, BothBatchesAreInFlight) {
+  AddPartition();
+  partition_->produce_error = MakeError(Errc::kNotEnoughReplicas, "");
+  Start(10);
+  away_.RunReady();
+  EXPECT_EQ(sink_->finished, GetParam() == 0);
   EXPECT_EQ(ErrorOfGap(12), ErrorCode::kNotEnoughReplicas);
 }
 
