@@ -8,6 +8,9 @@
 namespace garam {
 namespace {
 
+// An idempotent producer has at most five batches of a partition in flight.
+constexpr int kLaterBatchesMax = 4;
+
 size_t KeyOf(const FailedBatches::Batch& batch, int32_t sequence) {
   return absl::HashOf(batch.topic, batch.topic_id, batch.partition, batch.sequences.producer_id,
                       batch.sequences.epoch, sequence);
@@ -24,17 +27,19 @@ Errc ErrorAfter(kafka::ErrorCode previous) {
 
 absl::Status FailedBatches::OnFailure(const Batch& batch, absl::Status error) {
   if (!batch.sequences.idempotent()) return error;
+  int batches_left = kLaterBatchesMax;
   if (ErrcOf(error) == Errc::kOutOfOrderSequence) {
     const size_t key = KeyOf(batch, batch.sequences.first);
-    if (const std::optional<Errc> retriable = errors_.Find(key)) {
-      // A failure counts once. If the client abandons the previous batch, the retry of this one is
-      // told of the gap.
-      errors_.Erase(key);
-      error = MakeError(*retriable, "the producer's previous batch has failed; retry both");
-    }
+    const std::optional<Failure> previous = failures_.Find(key);
+    if (!previous) return error;
+    failures_.Erase(key);
+    batches_left = previous->batches_left - 1;
+    error = MakeError(previous->next_error, "the producer's previous batch has failed; retry both");
   }
   const kafka::ErrorCode code = ToErrorCode(error);
-  if (kafka::IsRetriable(code)) errors_.Put(KeyOf(batch, batch.sequences.next), ErrorAfter(code));
+  if (batches_left > 0 && kafka::IsRetriable(code)) {
+    failures_.Put(KeyOf(batch, batch.sequences.next), {ErrorAfter(code), batches_left});
+  }
   return error;
 }
 

@@ -1,13 +1,15 @@
 // The latest batches of idempotent producers that have failed with a retriable error
 // (docs/design/producers.md).
 //
-// A producer's next batch may already be in flight, and reach the partition when the cause has
-// passed. It gets a retriable error instead of a sequence gap, so the client retries both batches
-// with their sequence numbers. Entries do not expire: an old one delays the report of a real gap by
-// one retry.
+// A producer's next batches may already be in flight, and reach the partition when the cause has
+// passed. They get a retriable error instead of a sequence gap, so the client retries all of them
+// with their sequence numbers.
+//
+// The gap is real if the client has abandoned the failed batch. One failure therefore replaces at
+// most four errors, each of another batch. So an old entry does little harm, and none expires.
 //
 // Threads: one shard, which serves all requests of a connection.
-// Memory:  at most about 2 MiB.
+// Memory:  at most 2.2 MiB.
 #pragma once
 
 #include <cstddef>
@@ -53,9 +55,14 @@ class FailedBatches {
   absl::Status OnFailure(const Batch& batch, absl::Status error);
 
  private:
-  // The error for the next batch, by a hash of its producer, partition and first sequence number. A
-  // collision has the effect of an old entry.
-  RecentMap<size_t, Errc> errors_{kKept};
+  struct Failure {
+    Errc next_error;
+    int batches_left;  // How many more batches in a row may get `next_error`.
+  };
+
+  // By a hash of the next batch's producer, partition and first sequence number. A collision has
+  // the effect of an old entry.
+  RecentMap<size_t, Failure> failures_{kKept};
 };
 
 }  // namespace garam

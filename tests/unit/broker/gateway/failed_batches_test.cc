@@ -28,6 +28,14 @@ TEST_F(FailedBatchesTest, EveryBatchInFlightGetsTheErrorOfTheFirst) {
   }
 }
 
+// After an outage, each batch of a backlog can expire before its retry.
+TEST_F(FailedBatchesTest, AClientThatRetriesNothingIsToldOfTheGap) {
+  Fail(At(1), Errc::kNotEnoughReplicas);
+  for (int32_t sequence = 2; sequence <= 5; ++sequence) Gap(At(sequence));
+  EXPECT_EQ(Gap(At(6)), Errc::kOutOfOrderSequence);
+  EXPECT_EQ(Gap(At(7)), Errc::kOutOfOrderSequence);
+}
+
 TEST_F(FailedBatchesTest, AnEarlierBatchThatFailsLaterReplacesNothing) {
   Fail(At(2), Errc::kNotLeader);
   Fail(At(1), Errc::kTimedOut);
