@@ -21,7 +21,7 @@ class FailedBatchesTest : public ::testing::Test {
   FailedBatches failed_;
 };
 
-TEST_F(FailedBatchesTest, EveryBatchInFlightGetsTheErrorOfTheFirst) {
+TEST_F(FailedBatchesTest, NoBatchInFlightIsToldOfAGap) {
   EXPECT_EQ(Fail(At(1), Errc::kNotLeader), Errc::kNotLeader);
   for (int32_t sequence = 2; sequence <= 5; ++sequence) {
     EXPECT_EQ(Gap(At(sequence)), Errc::kNotLeader) << sequence;
