@@ -57,6 +57,7 @@ bool Roster::HasOtherProcessOf(const NodeIdentity& self) const {
 }
 
 void RosterDiscovery::OnRoster(absl::StatusOr<Roster> roster, MonoTime now) {
+  was_queried_ = true;
   // After a TLS error, ZooKeeper is known to exist, and it may list other brokers.
   was_reached_ |= roster.ok() || absl::IsUnauthenticated(roster.status());
   if (roster.ok()) {
@@ -102,7 +103,7 @@ Discovered RosterDiscovery::WithoutRoster(MonoTime now) const {
                 "single broker, remove zookeeper.connect")};
   }
   const bool absent = options_.is_local || absl::IsNotFound(roster_.status());
-  if (was_reached_ || now - started_ < (absent ? kAbsentWait : kStartingWait)) {
+  if (!was_queried_ || was_reached_ || now - started_ < (absent ? kAbsentWait : kStartingWait)) {
     return {.waiting_for = absl::StrCat(
                 line, " to find other brokers; a single broker needs no zookeeper.connect")};
   }

@@ -83,6 +83,7 @@ class RosterDiscovery {
   const Options options_;
   const MonoTime started_;
   absl::StatusOr<Roster> roster_ = absl::UnavailableError("no response yet");
+  bool was_queried_ = false;  // Whether an attempt to read the roster has ended.
   bool was_reached_ = false;
   MonoTime changed_at_{};  // When `registered` last changed.
   MonoTime read_at_{};

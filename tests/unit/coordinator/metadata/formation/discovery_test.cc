@@ -105,6 +105,12 @@ TEST_F(RosterDiscoveryTest, ASingleBrokerStartsAloneSoonerIfZooKeeperIsAbsent) {
   EXPECT_EQ(ReadRosterAt(local, seconds(3), refused_).proposer, NodeId(1));
 }
 
+TEST_F(RosterDiscoveryTest, ABrokerDoesNotStartAloneWhileItsFirstAttemptIsInProgress) {
+  RosterDiscovery local = Make("", /*is_local=*/true);
+  EXPECT_EQ(local.Evaluate(start_ + seconds(4)).proposer, kNoNode);
+  EXPECT_EQ(ReadRosterAt(local, seconds(5), refused_).proposer, NodeId(1));
+}
+
 TEST_F(RosterDiscoveryTest, ABrokerThatHasReachedZooKeeperNeverStartsWithoutIt) {
   RosterDiscovery discovery = Make();
   ReadRosterAt(discovery, seconds(0), Roster{{ListedAs(2), ListedAs(1)}});
