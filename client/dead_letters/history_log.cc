@@ -22,6 +22,7 @@ namespace {
 
 using kafka::ErrorCode;
 
+constexpr client::milliseconds kElectionWait(1000);
 constexpr int64_t kHistoryBytesMax = int64_t{128} << 20;
 constexpr size_t kEntriesPerWrite = 500;
 constexpr size_t kTombstonesMax = 10'000;
@@ -43,6 +44,15 @@ std::vector<LetterId> LettersMarkedBy(const Batch& batch) {
   return letters;
 }
 
+absl::Status CheckLeaders(const kafka::MetadataResponse& metadata) {
+  for (const auto& topic : metadata.topics) {
+    for (const auto& partition : topic.partitions) {
+      if (partition.leader_id < 0) return client::KafkaError(ErrorCode::kLeaderNotAvailable);
+    }
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::Status HistoryLog::LookUp() {
@@ -51,6 +61,21 @@ absl::Status HistoryLog::LookUp() {
   if (absl::IsNotFound(topic.status())) return absl::OkStatus();
   RETURN_IF_ERROR(ExplainDenial(topic.status()));
   topic_ = *std::move(topic);
+  return absl::OkStatus();
+}
+
+absl::Status HistoryLog::AwaitElection() {
+  RETURN_IF_ERROR(LookUp());
+  if (!topic_ || CheckLeader(*topic_, 0).ok()) return absl::OkStatus();
+  kafka::MetadataRequest request;
+  request.topics->emplace_back().name = topic_->name;
+  request.allow_auto_topic_creation = false;
+  const auto usual = client_.SetApiTimeout(std::min(kElectionWait, client_.settings().api_timeout));
+  const auto elected =
+      client_.Send<kafka::MetadataResponse>(client::Target::Any(), request, CheckLeaders);
+  client_.SetApiTimeout(usual);
+  if (!elected.ok()) return CheckLeader(*topic_, 0);
+  topic_.reset();
   return absl::OkStatus();
 }
 

@@ -35,6 +35,8 @@ class HistoryLog {
   absl::Status Read();
   // The same, but fails at once while the topic has no leader.
   absl::Status ReadIfAvailable();
+  // Waits for up to a second while the topic has no leader, as after another sender has created it.
+  absl::Status AwaitElection();
   // Appends `entries`, and reads up to them at least. Creates the topic if necessary. After an
   // error, some entries may have been appended.
   absl::Status Append(std::span<const Entry> entries);

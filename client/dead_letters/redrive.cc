@@ -347,6 +347,7 @@ void Sender::ReportPending(const absl::Status& error) {
 }  // namespace
 
 absl::Status Redrive::PreviewStep(Preview& preview) {
+  RETURN_IF_ERROR(log_.AwaitElection());
   RETURN_IF_ERROR(log_.ReadIfAvailable());
   preview.history_end = log_.end();
   Planner planner(client_, topic_, selection_, originals_);

@@ -75,10 +75,14 @@ class FakeNetwork final : public Network {
   }
 
   Time Now() override { return now; }
-  void Pause(std::chrono::milliseconds duration) override { now += duration; }
+  void Pause(std::chrono::milliseconds duration) override {
+    now += duration;
+    if (on_pause) on_pause();
+  }
 
   // Handles every request except ApiVersions, Metadata, DescribeReadOnlyPartitions and a login.
   std::function<Result(const Request&)> handler;
+  std::function<void()> on_pause;
   std::set<std::string> down;
   std::set<std::string> silent;
   std::set<std::string> only_tls;  // These hosts respond to every request with a TLS alert.
