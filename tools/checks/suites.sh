@@ -326,7 +326,8 @@ thread_unit_tests() {
 
 thread_end_to_end_tests() {
   compile tsan garamd
-  GARAMD="$ROOT/build/tsan/broker/app/garamd" GARAM_E2E_PATIENCE=10 \
+  # Such a broker can stall for more than a second, and the others would take its leaderships.
+  GARAMD="$ROOT/build/tsan/broker/app/garamd" GARAM_E2E_PATIENCE=10 GARAM_E2E_SUSPECT_MS=3000 \
     thread_sanitized without_aslr "$VENV/bin/python" -m pytest "${SANITIZED_END_TO_END[@]}"
 }
 

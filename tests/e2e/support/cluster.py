@@ -74,8 +74,8 @@ def program():
 
 def default_settings() -> dict[str, str]:
     """The settings of every broker, unless its test sets the same key."""
-    shards = os.environ.get("GARAM_E2E_SHARDS")
-    return {"garam.shards": shards} if shards else {}
+    variables = {"garam.shards": "GARAM_E2E_SHARDS", "garam.suspect.ms": "GARAM_E2E_SUSPECT_MS"}
+    return {key: value for key, name in variables.items() if (value := os.environ.get(name))}
 
 
 class Broker(BrokerProcess):
