@@ -18,8 +18,9 @@ PARTITIONS = 18  # More than a broker has threads for its disk.
 
 @pytest.fixture
 def cluster(make_cluster, request):
+    # garam.degraded.ms counts as at least twice garam.suspect.ms.
     made = make_cluster(3, {"garam.degraded.ms": getattr(request, "param", 1000), "garam.leader.settle.ms": 100,
-                            "garam.journal.min.logs": 0})
+                            "garam.suspect.ms": 400, "garam.journal.min.logs": 0})
     for broker, port in zip(made.brokers.values(), free_ports(3), strict=True):
         broker.settings["garam.http.listener"] = f"{HOST}:{port}"
     made.start().create_topic(TOPIC, PARTITIONS, 3, {"min.insync.replicas": "2"})
