@@ -102,7 +102,7 @@ void NodeFinder::Report() {
   const BrokerConfig& config = options_.config;
   const Discovered discovered =
       roster_discovery_
-          ? roster_discovery_->Evaluate(options_.clock.Mono())
+          ? roster_discovery_->Evaluate()
           : DiscoverByBootstrap(servers_, {config.node_id, config.control_address.ToString()},
                                 config.founders);
   if (!discovered.waiting_for.empty() && discovered.waiting_for != waiting_for_) {

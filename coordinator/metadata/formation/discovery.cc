@@ -57,7 +57,7 @@ bool Roster::HasOtherProcessOf(const NodeIdentity& self) const {
 }
 
 void RosterDiscovery::OnRoster(absl::StatusOr<Roster> roster, MonoTime now) {
-  was_queried_ = true;
+  attempted_for_ = now - started_;
   // After a TLS error, ZooKeeper is known to exist, and it may list other brokers.
   was_reached_ |= roster.ok() || absl::IsUnauthenticated(roster.status());
   if (roster.ok()) {
@@ -74,8 +74,8 @@ void RosterDiscovery::OnRoster(absl::StatusOr<Roster> roster, MonoTime now) {
 
 // Only the first registered node proposes, and only if every node that was ever registered is
 // blank. So a node that has lost its disk cannot form a second cluster while the others are down.
-Discovered RosterDiscovery::Evaluate(MonoTime now) const {
-  if (!roster_.ok()) return WithoutRoster(now);
+Discovered RosterDiscovery::Evaluate() const {
+  if (!roster_.ok()) return WithoutRoster();
   if (same_id_since_) {
     const std::string line = absl::StrCat("ZooKeeper lists another running broker with broker.id ",
                                           options_.self.node.value());
@@ -94,7 +94,7 @@ Discovered RosterDiscovery::Evaluate(MonoTime now) const {
           .proposer = settled ? roster_->registered.front().node : kNoNode};
 }
 
-Discovered RosterDiscovery::WithoutRoster(MonoTime now) const {
+Discovered RosterDiscovery::WithoutRoster() const {
   const std::string line = absl::StrCat("waiting for ZooKeeper (", roster_.status().message(), ")");
   if (!options_.several_brokers_key.empty()) {
     return {.waiting_for = absl::StrCat(
@@ -103,7 +103,7 @@ Discovered RosterDiscovery::WithoutRoster(MonoTime now) const {
                 "single broker, remove zookeeper.connect")};
   }
   const bool absent = options_.is_local || absl::IsNotFound(roster_.status());
-  if (!was_queried_ || was_reached_ || now - started_ < (absent ? kAbsentWait : kStartingWait)) {
+  if (was_reached_ || attempted_for_ < (absent ? kAbsentWait : kStartingWait)) {
     return {.waiting_for = absl::StrCat(
                 line, " to find other brokers; a single broker needs no zookeeper.connect")};
   }

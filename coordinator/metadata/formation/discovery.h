@@ -75,15 +75,16 @@ class RosterDiscovery {
 
   // Records the result of reading the roster. NotFound means an unknown host name.
   void OnRoster(absl::StatusOr<Roster> roster, MonoTime now);
-  Discovered Evaluate(MonoTime now) const;
+  Discovered Evaluate() const;
 
  private:
-  Discovered WithoutRoster(MonoTime now) const;
+  Discovered WithoutRoster() const;
 
   const Options options_;
   const MonoTime started_;
   absl::StatusOr<Roster> roster_ = absl::UnavailableError("no response yet");
-  bool was_queried_ = false;  // Whether an attempt to read the roster has ended.
+  // From the start to the end of the last attempt. One in progress may still reach ZooKeeper.
+  Duration attempted_for_{};
   bool was_reached_ = false;
   MonoTime changed_at_{};  // When `registered` last changed.
   MonoTime read_at_{};

@@ -30,6 +30,7 @@ TEST_F(HistoryLogTest, WaitsForTheFirstLeaderOfANewTopic) {
 TEST_F(HistoryLogTest, WaitsOnlyBrieflyForALeader) {
   const client::milliseconds usual = client_.settings().api_timeout;
   EXPECT_EQ(client::CodeOf(log_.AwaitElection()), kafka::ErrorCode::kLeaderNotAvailable);
+  EXPECT_GE(network_.now, client::Time() + client::milliseconds(500));
   EXPECT_LE(network_.now, client::Time() + std::chrono::seconds(1));
   EXPECT_EQ(client_.settings().api_timeout, usual);
 }

@@ -68,7 +68,7 @@ class RosterDiscoveryTest : public testing::Test {
   Discovered ReadRosterAt(RosterDiscovery& discovery, Duration time,
                           absl::StatusOr<Roster> roster) const {
     discovery.OnRoster(std::move(roster), start_ + time);
-    return discovery.Evaluate(start_ + time);
+    return discovery.Evaluate();
   }
 
   const NodeIdentity self_ = Process(1, 100);
@@ -83,8 +83,6 @@ TEST_F(RosterDiscoveryTest, TheFirstRegisteredNodeProposesOnceTheRosterHasSettle
   const Roster three{{ListedAs(2), ListedAs(1), ListedAs(3)}};
   EXPECT_EQ(ReadRosterAt(discovery, seconds(1), three).listed.size(), 3U);
   EXPECT_EQ(ReadRosterAt(discovery, seconds(2), three).proposer, kNoNode);
-  EXPECT_EQ(discovery.Evaluate(start_ + seconds(9)).proposer, kNoNode)
-      << "without reading the roster again";
   EXPECT_EQ(ReadRosterAt(discovery, seconds(9), three).proposer, NodeId(2));
 }
 
@@ -105,10 +103,11 @@ TEST_F(RosterDiscoveryTest, ASingleBrokerStartsAloneSoonerIfZooKeeperIsAbsent) {
   EXPECT_EQ(ReadRosterAt(local, seconds(3), refused_).proposer, NodeId(1));
 }
 
-TEST_F(RosterDiscoveryTest, ABrokerDoesNotStartAloneWhileItsFirstAttemptIsInProgress) {
+TEST_F(RosterDiscoveryTest, ABrokerDoesNotStartAloneWhileAnAttemptIsInProgress) {
   RosterDiscovery local = Make("", /*is_local=*/true);
-  EXPECT_EQ(local.Evaluate(start_ + seconds(4)).proposer, kNoNode);
-  EXPECT_EQ(ReadRosterAt(local, seconds(5), refused_).proposer, NodeId(1));
+  EXPECT_EQ(local.Evaluate().proposer, kNoNode);
+  EXPECT_EQ(ReadRosterAt(local, seconds(2), refused_).proposer, kNoNode);
+  EXPECT_EQ(ReadRosterAt(local, seconds(5), absl::UnauthenticatedError("late")).proposer, kNoNode);
 }
 
 TEST_F(RosterDiscoveryTest, ABrokerThatHasReachedZooKeeperNeverStartsWithoutIt) {
