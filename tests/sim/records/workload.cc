@@ -150,14 +150,19 @@ void Workload::CreateTopic(const std::string& name, int partitions) {
   if (has_letters) spec.configs.push_back({"errors.deadletterqueue.group.enable", "true"});
   // A batch of dead letters or of share states may not fit in the smallest segments.
   const bool has_states = name == kOffsetsTopic && options_.has(Fault::kShares);
-  // Until its first leader has added a witness, a partition of two replicas needs both disks.
-  if ((has_letters || has_states) && options_.replicas == 2) spec.replication_factor = 3;
   if (has_letters || (has_states && options_.segment_bytes < 8192)) {
     spec.configs.push_back({"segment.bytes", absl::StrCat(16 << 20)});
   }
   // With Fault::kTierChanges, TierWorkload enables tiering for the first topic later.
   const bool is_tiered = options_.has(Fault::kTiered) && !has_letters && !IsInternalTopic(name) &&
                          !(options_.has(Fault::kTierChanges) && name == "t0");
+  // Until its first leader has added a witness, a partition of two replicas needs both disks. These
+  // topics are created while disks are lost, and a run cannot end without their leaders.
+  const bool is_tiered_extra = is_tiered && options_.has(Fault::kWipe) &&
+                               (name == kDoomedTopic || extra_topics_.contains(name));
+  if ((has_letters || has_states || is_tiered_extra) && options_.replicas == 2) {
+    spec.replication_factor = 3;
+  }
   if (is_tiered) {
     AddTierConfigs(spec);
   } else if ((options_.has(Fault::kCompact) && !has_letters) || IsInternalTopic(name)) {

@@ -19,6 +19,9 @@
 
 namespace garam::sim {
 
+// TierWorkload keeps creating and deleting this topic.
+inline constexpr char kDoomedTopic[] = "doomed";
+
 class Workload {
  public:
   Workload(World& world, const Options& options, Oracle& oracle,

@@ -20,7 +20,6 @@ constexpr Duration kTierRequestTimeout = Millis(1000);
 constexpr double kSeekChance = 0.03;
 constexpr Duration kTierSearchInterval = Millis(200);
 constexpr Duration kTierChangeInterval = Millis(800);
-constexpr char kDoomedTopic[] = "doomed";
 constexpr Duration kDoomedStepInterval = Millis(40);
 constexpr double kDoomChance = 0.02;
 
