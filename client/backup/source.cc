@@ -63,10 +63,8 @@ absl::StatusOr<bool> ListAndCheckGroups(client::Client& client,
 // A run with --allow-stale expects offline partitions, so it waits only for an election.
 absl::Status ReadWithShortTimeout(client::Client& client, client::RepeatableRead read) {
   constexpr std::chrono::milliseconds kTimeout{10'000};
-  const auto usual = client.SetApiTimeout(std::min(kTimeout, client.settings().api_timeout));
-  absl::Status status = read();
-  client.SetApiTimeout(usual);
-  return status;
+  const client::ScopedApiTimeout timeout(client, std::min(kTimeout, client.settings().api_timeout));
+  return read();
 }
 
 // Null if `topics`, which are sorted by name, do not include `name`.

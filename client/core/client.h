@@ -109,10 +109,8 @@ class Client {
 
   const ClientSettings& settings() const { return settings_; }
 
-  // Changes ClientSettings::api_timeout for later calls, and returns the previous value.
-  milliseconds SetApiTimeout(milliseconds timeout) {
-    return std::exchange(settings_.api_timeout, timeout);
-  }
+  // Changes ClientSettings::api_timeout for later calls. See also ScopedApiTimeout.
+  void SetApiTimeout(milliseconds timeout) { settings_.api_timeout = timeout; }
 
   // Makes later calls return THROTTLING_QUOTA_EXCEEDED instead of retrying until the quota allows
   // them.
@@ -206,6 +204,22 @@ class Client {
   std::optional<int32_t> pinned_;
   std::unique_ptr<kafka::MetadataResponse> cluster_;
   std::map<Target, int32_t> nodes_;  // Leaders and coordinators; cleared with cluster_.
+};
+
+// Changes a client's ClientSettings::api_timeout until the end of a scope.
+class ScopedApiTimeout {
+ public:
+  ScopedApiTimeout(Client& client, milliseconds timeout)
+      : client_(client), previous_(client.settings().api_timeout) {
+    client.SetApiTimeout(timeout);
+  }
+  ScopedApiTimeout(const ScopedApiTimeout&) = delete;
+  ScopedApiTimeout& operator=(const ScopedApiTimeout&) = delete;
+  ~ScopedApiTimeout() { client_.SetApiTimeout(previous_); }
+
+ private:
+  Client& client_;
+  const milliseconds previous_;
 };
 
 }  // namespace garam::client

@@ -15,6 +15,7 @@
 #include "client/dead_letters/letters.h"
 #include "client/requests/configs.h"
 #include "client/requests/offsets.h"
+#include "client/requests/topics.h"
 #include "common/status.h"
 
 namespace garam::dead_letters {
@@ -44,15 +45,6 @@ std::vector<LetterId> LettersMarkedBy(const Batch& batch) {
   return letters;
 }
 
-absl::Status CheckLeaders(const kafka::MetadataResponse& metadata) {
-  for (const auto& topic : metadata.topics) {
-    for (const auto& partition : topic.partitions) {
-      if (partition.leader_id < 0) return client::KafkaError(ErrorCode::kLeaderNotAvailable);
-    }
-  }
-  return absl::OkStatus();
-}
-
 }  // namespace
 
 absl::Status HistoryLog::LookUp() {
@@ -67,14 +59,9 @@ absl::Status HistoryLog::LookUp() {
 absl::Status HistoryLog::AwaitElection() {
   RETURN_IF_ERROR(LookUp());
   if (!topic_ || CheckLeader(*topic_, 0).ok()) return absl::OkStatus();
-  kafka::MetadataRequest request;
-  request.topics->emplace_back().name = topic_->name;
-  request.allow_auto_topic_creation = false;
-  const auto usual = client_.SetApiTimeout(std::min(kElectionWait, client_.settings().api_timeout));
-  const auto elected =
-      client_.Send<kafka::MetadataResponse>(client::Target::Any(), request, CheckLeaders);
-  client_.SetApiTimeout(usual);
-  if (!elected.ok()) return CheckLeader(*topic_, 0);
+  const client::ScopedApiTimeout timeout(client_,
+                                         std::min(kElectionWait, client_.settings().api_timeout));
+  if (!client::AwaitLeaders(client_, topic_->name).ok()) return CheckLeader(*topic_, 0);
   topic_.reset();
   return absl::OkStatus();
 }

@@ -89,9 +89,8 @@ StartOffsets::Offsets StartOffsets::FindGiven(const Offsets& given) {
     }
   }
   // On a slow network, the look-up takes about twice as long as the metadata.
-  const client::milliseconds usual = client_.SetApiTimeout(kGivenEndTimeout + 2 * elapsed);
+  const client::ScopedApiTimeout timeout(client_, kGivenEndTimeout + 2 * elapsed);
   for (const auto& [time, partitions] : by_time) offsets.merge(List(partitions, time));
-  client_.SetApiTimeout(usual);
   return offsets;
 }
 

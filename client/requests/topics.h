@@ -19,4 +19,7 @@ absl::Status DeleteTopics(Client& client, const std::vector<std::string>& topics
 absl::StatusOr<kafka::MetadataResponse> LookUpTopic(Client& client, const std::string& topic,
                                                     bool may_create);
 
+// Repeats the look-up until no partition of the topic lacks a leader. A missing topic lacks none.
+absl::Status AwaitLeaders(Client& client, const std::string& topic);
+
 }  // namespace garam::client

@@ -6,18 +6,15 @@ namespace garam::cli {
 
 absl::StatusOr<kafka::DescribeQuorumResponse> DescribeQuorumPromptly(client::Client& client) {
   constexpr client::milliseconds kElectionWait{3'000};
-  const client::milliseconds previous_timeout = client.SetApiTimeout(kElectionWait);
-  auto quorum = client::DescribeMetadataQuorum(client);
-  client.SetApiTimeout(previous_timeout);
-  return quorum;
+  const client::ScopedApiTimeout timeout(client, kElectionWait);
+  return client::DescribeMetadataQuorum(client);
 }
 
 std::string ReadClusterProblem(client::Client& client) {
   constexpr client::milliseconds kResponseWait{1'000};
-  const client::milliseconds previous_timeout = client.SetApiTimeout(kResponseWait);
+  const client::ScopedApiTimeout timeout(client, kResponseWait);
   const auto response = client.Send<kafka::DescribeQuorumResponse>(client::Target::Any(),
                                                                    kafka::DescribeQuorumRequest());
-  client.SetApiTimeout(previous_timeout);
   return response.ok() ? std::string(response->error_message.value_or("")) : "";
 }
 

@@ -59,11 +59,10 @@ absl::StatusOr<RecoveryPlan> SendRecovery(Session& session, client::Client& clie
     }
     return last;
   };
-  const client::milliseconds usual =
-      client.SetApiTimeout(request.execute ? kRecoveryTimeout : kRecoveryPlanTimeout);
+  const client::ScopedApiTimeout timeout(client,
+                                         request.execute ? kRecoveryTimeout : kRecoveryPlanTimeout);
   absl::StatusOr<RecoveryPlan> plan =
       client.Send<RecoveryPlan>(client::Target::Any(), request, check);
-  client.SetApiTimeout(usual);
   session.EndProgress();
   if (plan.ok()) return plan;
   if (kafka::IsRetriable(client::CodeOf(plan.status()))) {

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "client/dead_letters/redrive.h"
 #include "tests/unit/client/core/fake_network.h"
 
 namespace garam::dead_letters {
@@ -25,6 +26,18 @@ TEST_F(HistoryLogTest, WaitsForTheFirstLeaderOfANewTopic) {
   const int requests = network_.metadata_requests;
   EXPECT_TRUE(log_.AwaitElection().ok());
   EXPECT_GT(network_.metadata_requests, requests) << "the topic is looked up again";
+}
+
+TEST_F(HistoryLogTest, APreviewReadsTheHistoryOnceItHasALeader) {
+  network_.on_pause = [this] { network_.topics[0].partitions[0].leader_id = 1; };
+  network_.handler = [](const client::FakeNetwork::Request&) {
+    return client::KafkaError(kafka::ErrorCode::kInvalidRequest);
+  };
+  const browse::Topic letters;
+  Selection selection;
+  Preview preview;
+  const absl::Status status = Redrive(client_, letters, selection).PreviewStep(preview);
+  EXPECT_EQ(client::CodeOf(status), kafka::ErrorCode::kInvalidRequest) << "the leader's response";
 }
 
 TEST_F(HistoryLogTest, WaitsOnlyBrieflyForALeader) {
