@@ -20,6 +20,15 @@
 
 namespace garam::raft {
 
+// A replica that a move takes away from its node.
+struct OutgoingMember {
+  NodeId node = kNoNode;
+  Incarnation member;
+  Incarnation directory;
+
+  friend bool operator==(const OutgoingMember&, const OutgoingMember&) = default;
+};
+
 // Who is to belong to a group. Of two wishes the later one has the larger version.
 struct WantedMembers {
   uint64_t version = 0;
@@ -29,6 +38,7 @@ struct WantedMembers {
   // The group has restarted from one replica. Each other one becomes a voter as soon as it has
   // caught up, because some may never return.
   bool recovering = false;
+  std::vector<OutgoingMember> outgoing{};
 
   friend bool operator==(const WantedMembers&, const WantedMembers&) = default;
 };

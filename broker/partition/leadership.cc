@@ -162,6 +162,12 @@ std::set<NodeId> Leadership::LostVoters() const {
     if (members.IsVoter(node)) continue;  // Its new directory has a replica, which does count.
     if (events_.directory_state(node, incarnation) == DirectoryState::kLost) lost.insert(node);
   }
+  // Nor does it name a successor for an outgoing replica. A witness can stand in for that one.
+  if (members.has_witness()) return lost;
+  for (const auto& [node, member, directory] : wanted_.outgoing) {
+    if (!members.MayStand(node, member)) continue;
+    if (events_.directory_state(node, directory) == DirectoryState::kLost) lost.insert(node);
+  }
   return lost;
 }
 

@@ -30,6 +30,10 @@ raft::WantedMembers WantedBy(const PartitionImage& partition) {
   raft::WantedMembers wanted{static_cast<uint64_t>(partition.wish.value()),
                              AsVoters(partition.target)};
   wanted.recovering = partition.recovery && partition.recovery->leader != kNoNode;
+  for (const ReplicaImage& replica : partition.replicas) {
+    if (std::ranges::contains(partition.destination(), replica.node, &ReplicaImage::node)) continue;
+    wanted.outgoing.push_back({replica.node, MemberIdOf(replica), replica.incarnation});
+  }
   if (!partition.witness) return wanted;
   wanted.voters = AsVoters(partition.destination());
   wanted.witness = {partition.witness->node, partition.witness->incarnation,

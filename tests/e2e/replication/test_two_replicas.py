@@ -7,9 +7,10 @@ import time
 import typing
 
 import pytest
+from confluent_kafka.admin import NewTopic
 
 from support import copies, garam_tools, kafka_tools, ledger
-from support.admin_client import alter
+from support.admin_client import admin_call, alter
 from support.cluster import PATIENCE, Broker, Cluster, eventually
 from support.failover import terminate
 from support.layouts import with_controllers
@@ -278,12 +279,8 @@ def test_a_replica_moves_to_the_witness_while_another_is_dead(
 
 @pytest.mark.long
 def test_a_replica_and_then_the_witness_lose_their_disks(make_cluster, request):
-    cluster = make_cluster(4)
-    with_controllers(cluster, 1, "controller.quorum.voters")
-    controller = cluster.brokers.pop(4)  # It does not respond to the requests of clients.
-    request.addfinalizer(controller.kill)
-    controller.start()
-    create(cluster.start(), "alone", [1, 2])
+    cluster = with_one_controller(make_cluster(4), request)
+    create(cluster, "alone", [1, 2])
     cluster[2].kill()
     produce(cluster, "alone", "first")
     cluster[3].kill()
@@ -294,6 +291,47 @@ def test_a_replica_and_then_the_witness_lose_their_disks(make_cluster, request):
     cluster.wait_whole("alone", 1)
     await_members(cluster, "alone")
     cluster[1].kill()
+    produce(cluster, "alone", "second")
+    assert stored(cluster, "alone") == ["first", "second"]
+
+
+def replace_disk(broker):
+    broker.kill()
+    broker.wipe()
+    broker.start()
+
+
+def with_one_controller(cluster, request):
+    """Starts the last node as a dedicated controller, which does not respond to the requests of clients."""
+    (controller,) = with_controllers(cluster, 1, "controller.quorum.voters")
+    del cluster.brokers[controller.node]
+    request.addfinalizer(controller.kill)
+    controller.start()
+    return cluster.start()
+
+
+def test_a_new_partition_is_recovered_after_one_of_its_brokers_has_returned_empty(three):
+    """Broker 2 is down at the creation, so no leader has added a witness."""
+    three[2].kill()
+    admin_call(three, "create_topics", [NewTopic("alone", 1, replica_assignment=[[2, 1]])])
+    replace_disk(three[2])
+    three.wait_ready()
+    recover_through(three[1])
+    produce(three, "alone", "first")
+    assert stored(three, "alone") == ["first"]
+
+
+def test_a_leader_without_a_witness_steps_down_when_its_outgoing_replica_is_emptied(make_cluster, request):
+    """It cannot commit, and a recovery skips partitions that have a leader. Broker 3 is down, so it is no witness."""
+    cluster = with_one_controller(make_cluster(4), request)
+    kill_witness(cluster, 3)
+    admin_call(cluster, "create_topics", [NewTopic("alone", 1, replica_assignment=[[1, 2]])])
+    produce(cluster, "alone", "first")
+    move(cluster[1], {"alone": [1, 3]})
+    replace_disk(cluster[2])
+    cluster[3].start()
+    cluster.wait_ready()
+    recover_through(cluster[1])
     produce(cluster, "alone", "second")
     assert stored(cluster, "alone") == ["first", "second"]
 
