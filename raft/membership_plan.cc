@@ -162,4 +162,14 @@ std::set<NodeId> LostVoters(const Configuration& current, const WantedMembers& w
   return lost;
 }
 
+std::vector<OutgoingMember> OutgoingVoters(const Configuration& current,
+                                           const WantedMembers& wanted) {
+  std::vector<OutgoingMember> voters = wanted.outgoing;
+  std::erase_if(voters, [&current](const OutgoingMember& each) {
+    // In a joint configuration, Find prefers a successor on the same node, which does vote.
+    return current.Find(each.node) != Member{each.node, each.member, MemberRole::kVoter};
+  });
+  return voters;
+}
+
 }  // namespace garam::raft

@@ -70,6 +70,10 @@ std::optional<Configuration> StepThatCanCommit(const Configuration& current, Con
 // The nodes that `current` still counts as voters or witnesses, although they have lost that state.
 std::set<NodeId> LostVoters(const Configuration& current, const WantedMembers& wanted);
 
+// The outgoing replicas that cast their nodes' votes.
+std::vector<OutgoingMember> OutgoingVoters(const Configuration& current,
+                                           const WantedMembers& wanted);
+
 // Whether the members are those that are wanted, whatever wish they were made for.
 bool HasMembers(const Configuration& current, const WantedMembers& wanted);
 

@@ -20,8 +20,8 @@ constexpr Duration kTransferWaitMax = Millis(300);
 constexpr Duration kElectionWaitMax = Millis(1000);
 // If a timer is later than this, this process was paused.
 constexpr Duration kOwnPauseMax = Millis(200);
-// No event tells a replica that a witness was fenced, or which data directory its node runs with.
-constexpr Duration kWitnessRecheck = Millis(500);
+// No event tells a replica that a member was fenced, or which data directory its node runs with.
+constexpr Duration kDirectoryRecheck = Millis(500);
 
 // A joint configuration commits nothing without a majority of its new voters, and cannot be undone.
 bool NeedsHungVoter(const raft::Core& core, const raft::Configuration& next) {
@@ -149,6 +149,7 @@ std::vector<NodeId> Leadership::DegradedFollowersToRemove() const {
 
 bool Leadership::HasLostReplica(NodeId node) const {
   const raft::Configuration& members = context_.replica.core().configuration();
+  if (LostOutgoingVoters().contains(node)) return true;
   return std::any_of(wanted_.voters.begin(), wanted_.voters.end(), [&](const raft::Member& voter) {
     return voter.node == node && !members.Contains(node, voter.incarnation);
   });
@@ -162,10 +163,15 @@ std::set<NodeId> Leadership::LostVoters() const {
     if (members.IsVoter(node)) continue;  // Its new directory has a replica, which does count.
     if (events_.directory_state(node, incarnation) == DirectoryState::kLost) lost.insert(node);
   }
-  // Nor does it name a successor for an outgoing replica. A witness can stand in for that one.
-  if (members.has_witness()) return lost;
-  for (const auto& [node, member, directory] : wanted_.outgoing) {
-    if (!members.MayStand(node, member)) continue;
+  lost.merge(LostOutgoingVoters());
+  return lost;
+}
+
+// The metadata names no successor for an outgoing replica, so it does not show this loss.
+std::set<NodeId> Leadership::LostOutgoingVoters() const {
+  const raft::Configuration& members = context_.replica.core().configuration();
+  std::set<NodeId> lost;
+  for (const auto& [node, member, directory] : raft::OutgoingVoters(members, wanted_)) {
     if (events_.directory_state(node, directory) == DirectoryState::kLost) lost.insert(node);
   }
   return lost;
@@ -317,8 +323,8 @@ void Leadership::Reconfigure() {
     members_reported_ = true;
     return events_.members(group, LogIndex(static_cast<int64_t>(wanted_.version)));
   }
-  if (core.configuration().has_excluded()) {
-    isr_alarm_.ArmNoLaterThan(context_.shard.now() + kWitnessRecheck);
+  if (core.configuration().has_excluded() || !wanted_.outgoing.empty()) {
+    isr_alarm_.ArmNoLaterThan(context_.shard.now() + kDirectoryRecheck);
   }
   std::optional<raft::Configuration> next =
       raft::NextConfiguration(core.configuration(), committed, wanted_,

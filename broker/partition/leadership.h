@@ -66,8 +66,7 @@ class Leadership {
   // Whether `node` has been unreachable for at least `replica_lag_max`. Compaction does not wait
   // for such a member.
   bool IsLongUnreachable(NodeId node) const;
-  // Whether `node` has lost the replica that is in the configuration, so that a new incarnation is
-  // to replace it.
+  // Whether `node` has lost the replica that is in the configuration.
   bool HasLostReplica(NodeId node) const;
   // The nodes that still count as voters or witnesses, although they have lost that state.
   std::set<NodeId> LostVoters() const;
@@ -105,6 +104,7 @@ class Leadership {
   void ArmIsr();
   void TickIsr();
   void SyncReplicationSet();
+  std::set<NodeId> LostOutgoingVoters() const;
   std::vector<NodeId> DegradedFollowersToRemove() const;
   bool AwaitsSuccessor();
   raft::NodeView ViewOfNodes(std::set<NodeId> lost) const;

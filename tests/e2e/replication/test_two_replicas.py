@@ -13,7 +13,7 @@ from support import copies, garam_tools, kafka_tools, ledger
 from support.admin_client import admin_call, alter
 from support.cluster import PATIENCE, Broker, Cluster, eventually
 from support.failover import terminate
-from support.layouts import with_controllers
+from support.layouts import health, with_controllers
 from support.majority_loss import recover_through
 from support.two_replicas import await_members, create, move, produce, stored, wait_leader
 from support.writer import Writers
@@ -310,6 +310,10 @@ def with_one_controller(cluster, request):
     return cluster.start()
 
 
+def await_no_majority(cluster):
+    eventually(lambda: "without a majority" in health(cluster[1]).out, what="a read-only partition", pause=0.2)
+
+
 def test_a_new_partition_is_recovered_after_one_of_its_brokers_has_returned_empty(three):
     """Broker 2 is down at the creation, so no leader has added a witness."""
     three[2].kill()
@@ -330,8 +334,26 @@ def test_a_leader_without_a_witness_steps_down_when_its_outgoing_replica_is_empt
     move(cluster[1], {"alone": [1, 3]})
     replace_disk(cluster[2])
     cluster[3].start()
-    cluster.wait_ready()
+    await_no_majority(cluster)
     recover_through(cluster[1])
+    produce(cluster, "alone", "second")
+    assert stored(cluster, "alone") == ["first", "second"]
+
+
+@pytest.mark.parametrize("witness_returns", [True, False])
+def test_an_outgoing_replica_is_emptied_while_the_witness_is_down(make_cluster, request, witness_returns):
+    """Broker 3 is the witness and the new replica. The leader steps down, although nobody writes."""
+    cluster = with_one_controller(make_cluster(4, {"replica.lag.time.max.ms": 600_000}), request)
+    create(cluster, "alone", [1, 2], min_insync_replicas="1")
+    produce(cluster, "alone", "first")
+    cluster[3].kill()
+    move(cluster[1], {"alone": [1, 3]})
+    replace_disk(cluster[2])
+    await_no_majority(cluster)
+    if witness_returns:
+        cluster[3].start()
+    else:
+        recover_through(cluster[1], "--lost", "3")
     produce(cluster, "alone", "second")
     assert stored(cluster, "alone") == ["first", "second"]
 

@@ -99,6 +99,19 @@ TEST(MembershipPlanTest, AnExcludedVoterThatHasLostItsDiskLeavesWithTheWitnessIn
             (Configuration{current.voters, {}, {Learner(2, 22)}, 7, current.witness}));
 }
 
+TEST(MembershipPlanTest, AnOutgoingReplicaCastsItsNodesVoteUntilASuccessorDoes) {
+  const OutgoingMember second{NodeId(2), Incarnation(2), Incarnation(200)};
+  const WantedMembers wanted{.version = 7, .voters = {Of(1), Of(3)}, .outgoing = {second}};
+  const auto votes = [&](const Configuration& current) {
+    return OutgoingVoters(current, wanted) == std::vector{second};
+  };
+  const std::vector<Member> before{Of(1), Of(2)};
+  EXPECT_TRUE(votes({before, {}, {Learner(2, 22)}}));
+  EXPECT_TRUE(votes({wanted.voters, before, {}}));
+  EXPECT_FALSE(votes({{Of(1), Of(2, 22)}, before, {}}));
+  EXPECT_FALSE(votes({{Of(1)}, {}, {Learner(2)}}));
+}
+
 // Replica 2 is excluded and down, and is being moved to node 4. Node 3 is the witness.
 class WitnessStepTest : public ::testing::Test {
  protected:
