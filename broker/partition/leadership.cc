@@ -156,14 +156,19 @@ bool Leadership::HasLostReplica(NodeId node) const {
 }
 
 std::set<NodeId> Leadership::LostVoters() const {
-  const raft::Configuration& members = context_.replica.core().configuration();
+  const raft::Core& core = context_.replica.core();
+  const raft::Configuration& members = core.configuration();
   std::set<NodeId> lost = raft::LostVoters(members, wanted_);
   // The metadata does not name a witness that is being replaced by another broker.
   for (const auto& [node, incarnation] : members.Witnesses()) {
     if (members.IsVoter(node)) continue;  // Its new directory has a replica, which does count.
     if (events_.directory_state(node, incarnation) == DirectoryState::kLost) lost.insert(node);
   }
-  lost.merge(LostOutgoingVoters());
+  // The leader commits without a replica whose exclusion has committed, and the move removes it.
+  const bool is_committed = confirmed_ && core.configuration_index() <= core.commit_index();
+  for (const NodeId node : LostOutgoingVoters()) {
+    if (!is_committed || !members.IsExcluded(node)) lost.insert(node);
+  }
   return lost;
 }
 
@@ -314,6 +319,8 @@ void Leadership::Reconfigure() {
   }
   const std::set<NodeId> lost = LostVoters();
   if (context_.replica.StepDownWithout(lost)) return;
+  // A configuration cannot commit now, and its learner would replace a voter that may still return.
+  if (!lost.empty() && !core.CanLeadWithout(lost)) return;
   // This broker has returned to its earlier data directory, and its registration will keep this
   // replica. With a successor in the configuration, it could not be elected again.
   if (lost.contains(core.self())) return;

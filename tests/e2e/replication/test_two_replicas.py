@@ -325,6 +325,23 @@ def test_a_new_partition_is_recovered_after_one_of_its_brokers_has_returned_empt
     assert stored(three, "alone") == ["first"]
 
 
+def test_a_partition_without_a_witness_continues_when_the_earlier_directory_returns(make_cluster, request, tmp_path):
+    cluster = with_one_controller(make_cluster(3), request)
+    create(cluster, "alone", [1, 2])
+    produce(cluster, "alone", "first")
+    cluster[2].kill()
+    earlier = cluster[2].data.rename(tmp_path / "earlier")
+    cluster[2].start()
+    await_no_majority(cluster)
+    cluster[2].kill()
+    cluster[2].wipe()
+    earlier.rename(cluster[2].data)
+    cluster[2].start()
+    cluster.wait_whole("alone", 1)
+    produce(cluster, "alone", "second")
+    assert stored(cluster, "alone") == ["first", "second"]
+
+
 def test_a_leader_without_a_witness_steps_down_when_its_outgoing_replica_is_emptied(make_cluster, request):
     """It cannot commit, and a recovery skips partitions that have a leader. Broker 3 is down, so it is no witness."""
     cluster = with_one_controller(make_cluster(4), request)
@@ -356,6 +373,23 @@ def test_an_outgoing_replica_is_emptied_while_the_witness_is_down(make_cluster, 
         recover_through(cluster[1], "--lost", "3")
     produce(cluster, "alone", "second")
     assert stored(cluster, "alone") == ["first", "second"]
+
+
+def test_an_excluded_outgoing_replica_that_is_emptied_causes_no_unclean_election(make_cluster, request):
+    """Broker 3 is the witness, and the move waits for broker 4."""
+    cluster = with_one_controller(make_cluster(5), request)
+    create(cluster, "alone", [1, 2], min_insync_replicas="1", unclean_leader_election_enable="true")
+    cluster[4].kill()
+    move(cluster[1], {"alone": [1, 4]})
+    cluster[2].kill()
+    produce(cluster, "alone", "first")
+    replace_disk(cluster[2])
+    cluster.wait_ready()
+    kill_witness(cluster, 3)
+    produce(cluster, "alone", "second")
+    for node in 3, 4:
+        cluster[node].start()
+    eventually(lambda: list(cluster.replicas("alone")[0]) == [1, 4], what="the reassignment")
 
 
 def kill_witness(cluster, node):
