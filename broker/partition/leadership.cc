@@ -319,7 +319,7 @@ void Leadership::Reconfigure() {
   }
   const std::set<NodeId> lost = LostVoters();
   if (context_.replica.StepDownWithout(lost)) return;
-  // A configuration cannot commit now, and its learner would replace a voter that may still return.
+  // Nothing can commit now, and adding a successor would shut out a lost voter that returns.
   if (!lost.empty() && !core.CanLeadWithout(lost)) return;
   // This broker has returned to its earlier data directory, and its registration will keep this
   // replica. With a successor in the configuration, it could not be elected again.

@@ -25,6 +25,7 @@ RATE = round(600 / PATIENCE)  # Records per second, over all partitions of a top
 GAP_MAX = 3.0  # Seconds that a partition may go without an acknowledgement. Generous, for busy machines.
 FREEZE = 3.0
 NOT_ENOUGH_REPLICAS = 19
+UNCLEAN_EPOCH_STEP = 2_000
 
 
 # --- under writers --------------------------------------------------------------------------------
@@ -310,7 +311,19 @@ def with_one_controller(cluster, request):
     return cluster.start()
 
 
+def await_registration(cluster):
+    """Waits until broker 1 has applied the registrations of the brokers that run."""
+    cluster.wait_ready()
+    cluster.create_topic("later", 1, replicas=1)
+
+
+def start_move(cluster, replicas):
+    move(cluster[1], {"alone": replicas})
+    eventually(lambda: set(replicas) <= set(cluster.replicas("alone")[0]), what="the start of the move")
+
+
 def await_no_majority(cluster):
+    await_registration(cluster)
     eventually(lambda: "without a majority" in health(cluster[1]).out, what="a read-only partition", pause=0.2)
 
 
@@ -348,7 +361,7 @@ def test_a_leader_without_a_witness_steps_down_when_its_outgoing_replica_is_empt
     kill_witness(cluster, 3)
     admin_call(cluster, "create_topics", [NewTopic("alone", 1, replica_assignment=[[1, 2]])])
     produce(cluster, "alone", "first")
-    move(cluster[1], {"alone": [1, 3]})
+    start_move(cluster, [1, 3])
     replace_disk(cluster[2])
     cluster[3].start()
     await_no_majority(cluster)
@@ -359,12 +372,12 @@ def test_a_leader_without_a_witness_steps_down_when_its_outgoing_replica_is_empt
 
 @pytest.mark.parametrize("witness_returns", [True, False])
 def test_an_outgoing_replica_is_emptied_while_the_witness_is_down(make_cluster, request, witness_returns):
-    """Broker 3 is the witness and the new replica. The leader steps down, although nobody writes."""
+    """Broker 3 is the witness and the new replica. The leader of the idle partition steps down."""
     cluster = with_one_controller(make_cluster(4, {"replica.lag.time.max.ms": 600_000}), request)
     create(cluster, "alone", [1, 2], min_insync_replicas="1")
     produce(cluster, "alone", "first")
     cluster[3].kill()
-    move(cluster[1], {"alone": [1, 3]})
+    start_move(cluster, [1, 3])
     replace_disk(cluster[2])
     await_no_majority(cluster)
     if witness_returns:
@@ -380,16 +393,18 @@ def test_an_excluded_outgoing_replica_that_is_emptied_causes_no_unclean_election
     cluster = with_one_controller(make_cluster(5), request)
     create(cluster, "alone", [1, 2], min_insync_replicas="1", unclean_leader_election_enable="true")
     cluster[4].kill()
-    move(cluster[1], {"alone": [1, 4]})
+    start_move(cluster, [1, 4])
     cluster[2].kill()
     produce(cluster, "alone", "first")
     replace_disk(cluster[2])
-    cluster.wait_ready()
+    await_registration(cluster)
     kill_witness(cluster, 3)
     produce(cluster, "alone", "second")
     for node in 3, 4:
         cluster[node].start()
     eventually(lambda: list(cluster.replicas("alone")[0]) == [1, 4], what="the reassignment")
+    assert cluster.metadata(["alone"]).topics["alone"].partitions[0].epoch < UNCLEAN_EPOCH_STEP
+    assert stored(cluster, "alone") == ["first", "second"]
 
 
 def kill_witness(cluster, node):

@@ -1,13 +1,15 @@
 """Single calls of librdkafka's admin client."""
 from confluent_kafka.admin import AdminClient, AlterConfigOpType, ConfigEntry, ConfigResource, ResourceType
 
+from support.cluster import PATIENCE
+
 
 def admin_call(cluster, method, *arguments):
     """Returns the result of a call that names one resource."""
     admin = AdminClient({"bootstrap.servers": cluster.bootstrap()})
     (future,) = getattr(admin, method)(*arguments).values()
     try:
-        return future.result(20)
+        return future.result(20 * PATIENCE)
     finally:
         admin.poll(0)
 

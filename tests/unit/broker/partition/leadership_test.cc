@@ -68,6 +68,27 @@ TEST_F(LeadershipTest, BelowTheMinimumIsrANewLeaderWaitsForASlowFollowerButNotFo
   EXPECT_FALSE(leadership_.isr().CanAppend(hung));
 }
 
+TEST_F(LeadershipTest, StepsDownOnceAnOutgoingVoterThatItNeedsRunsWithAnotherDirectory) {
+  const NodeId outgoing(2);
+  core_options_.may_omit_noop = true;
+  Open({{outgoing, Incarnation(12), raft::MemberRole::kVoter}});
+  context_.replica.core().Campaign(clock_.Mono());
+  for (const bool pre : {true, false}) {
+    context_.replica.Step(outgoing, raft::VoteReply{Term(1), pre, true});
+    Settle(home_, pool_);
+  }
+  raft::WantedMembers wanted = Wanted(5);
+  wanted.outgoing = {{outgoing, Incarnation(12), Incarnation(12)}};
+  leadership_.SetWanted(wanted, kSelf);
+  OnProgress();
+  Settle(home_, pool_);
+  ASSERT_TRUE(leadership_.confirmed());
+  directory_state_ = DirectoryState::kLost;
+  OnProgress();
+  Settle(home_, pool_);
+  EXPECT_FALSE(leadership_.leading());
+}
+
 TEST_F(LeadershipTest, AnOnlyVoterLeavesAJointConfigurationOnlyOnceItIsSynced) {
   const auto config = std::make_shared<TopicConfig>();
   config->flush_messages = config->flush_ms = 1'000'000;

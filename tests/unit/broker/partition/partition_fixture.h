@@ -113,6 +113,7 @@ class PartitionFixture : public ::testing::Test, protected ReplicaEvents {
   raft::CoreOptions core_options_;
   std::vector<LeaderState> announced_;
   std::vector<LogIndex> members_reported_;
+  DirectoryState directory_state_ = DirectoryState::kUnknown;
   PartitionContext context_{shard_, PartitionIdentity{TopicId{{1, 2, 3}}, "t", 0, RaftGroupId(7)},
                             std::make_shared<TopicConfig>(), *this};
   Leadership leadership_{
@@ -123,7 +124,7 @@ class PartitionFixture : public ::testing::Test, protected ReplicaEvents {
        .members = [this](RaftGroupId, LogIndex version) { members_reported_.push_back(version); },
        .ended = [] {},
        .isr_changed = [this] { OnProgress(); },
-       .directory_state = [](NodeId, Incarnation) { return DirectoryState::kUnknown; }}};
+       .directory_state = [this](NodeId, Incarnation) { return directory_state_; }}};
 };
 
 }  // namespace garam
