@@ -39,7 +39,9 @@ def test_browse_and_search(healthy, page):
                                 for i in range(240)])
     rows = open_records(page, healthy, "")
     page.get_by_role("link", name="orders").click()
-    expect(rows.first).to_contain_text("order-239")
+    # The page leaves out a partition that responds too slowly, and then loads again.
+    for row, number in enumerate((239, 238, 237)):
+        expect(rows.nth(row)).to_contain_text(f"order-{number}")
     page.get_by_role("button", name="Next page").click()
     expect(rows.first).to_contain_text("order-189")
     page.get_by_role("button", name="Previous page").click()

@@ -28,6 +28,8 @@ def await_three_replicas(cluster):
         return all(len(each.replicas) == len(each.isr) == 3 for topic in topics for each in topic.partitions)
 
     eventually(all_have_three, 120, pause=0.2)
+    # A new replica joins the ISR before it votes.
+    eventually(lambda: garam(cluster, "health").code == 0, WAIT, "a healthy cluster", pause=0.2)
 
 
 def commit_transaction(cluster, topic, value):
