@@ -110,8 +110,9 @@ void Leadership::SyncReplicationSet() {
   if (!with_witness_ && !core.configuration().has_witness()) return;
   with_witness_ = core.configuration().has_witness();
   const MonoTime now = context_.shard.now();
+  const std::set<NodeId> lost = LostOutgoingVoters();
   for (NodeId node : replicas_) {
-    const bool can_append = isr_.CanAppend(node) && !HasLostReplica(node);
+    const bool can_append = isr_.CanAppend(node) && !HasLostReplica(node) && !lost.contains(node);
     if (node != core.self()) core.SetCanAppend(node, can_append, now);
     const bool counts = core.InReplicationSet(node);
     isr_.SetCounts(node, counts, now);
@@ -149,7 +150,6 @@ std::vector<NodeId> Leadership::DegradedFollowersToRemove() const {
 
 bool Leadership::HasLostReplica(NodeId node) const {
   const raft::Configuration& members = context_.replica.core().configuration();
-  if (LostOutgoingVoters().contains(node)) return true;
   return std::any_of(wanted_.voters.begin(), wanted_.voters.end(), [&](const raft::Member& voter) {
     return voter.node == node && !members.Contains(node, voter.incarnation);
   });
