@@ -66,7 +66,7 @@ class Leadership {
   // Whether `node` has been unreachable for at least `replica_lag_max`. Compaction does not wait
   // for such a member.
   bool IsLongUnreachable(NodeId node) const;
-  // Whether `node` has lost the replica that is in the configuration.
+  // Whether `node`, unless it is outgoing, has lost the replica that is in the configuration.
   bool HasLostReplica(NodeId node) const;
   // The nodes that still count as voters or witnesses, although they have lost that state.
   std::set<NodeId> LostVoters() const;
