@@ -95,6 +95,16 @@ def test_three_consumers_share_the_work_and_the_last_one_does_it_all(three, seco
         stream.close()
 
 
+def consume_all(cluster, topic):
+    """Reads up to the topic's end offsets. A short --timeout-ms can expire before a new JVM has joined its group."""
+    ends = kafka_tools.call("kafka-get-offsets", cluster.bootstrap(), "--topic", topic).out.split()
+    count = sum(int(end.rpartition(":")[2]) for end in ends)
+    ended = kafka_tools.call("kafka-console-consumer", cluster.bootstrap(), "--topic", topic, "--from-beginning",
+                             "--max-messages", count, seconds=WAIT)
+    assert ended.code == 0, ended
+    return ended
+
+
 @with_each_release(pytest.mark.long)
 @pytest.mark.extended
 def test_what_cannot_be_parsed_goes_to_the_dead_letters(make_cluster, broker_settings, kafka_python):
@@ -108,8 +118,7 @@ def test_what_cannot_be_parsed_goes_to_the_dead_letters(make_cluster, broker_set
         consumer.end()
     finally:
         consumer.end(signal.SIGKILL)
-    shown = kafka_tools.call("kafka-console-consumer", cluster.bootstrap(), "--topic",
-                             "event-stream-dlq", "--from-beginning", "--timeout-ms", 4000)
+    shown = consume_all(cluster, "event-stream-dlq")
     assert sorted(shown.out.splitlines()) == sorted(f"{{broken {n}" for n in range(0, 40, 4))
     assert "Processed a total of 10 messages" in shown.err
     again = Terminal(cluster, "stream_consumer.py")
@@ -139,8 +148,7 @@ def test_one_broker_and_the_command_line(make_cluster, broker_settings):
     lines = ["Hello Kafka!", "This is a test message", "Welcome to Kafka"]
     for text in ("\n".join(lines[:2]) + "\n", lines[2] + "\n"):
         run("kafka-console-producer", "--topic", "my_topic", text=text)
-    read = run("kafka-console-consumer", "--topic", "my_topic", "--from-beginning", "--timeout-ms", 4000)
-    assert read.out.splitlines() == lines
+    assert consume_all(cluster, "my_topic").out.splitlines() == lines
     run("kafka-topics", "--delete", "--topic", "my_topic")
     eventually(lambda: "my_topic" not in run("kafka-topics", "--list").out.split(), what="it is gone")
 

@@ -218,7 +218,7 @@ def test_the_views_work_without_a_right_on_the_cluster(security, admin):
 def test_a_consumer_of_one_partition_reports_a_denied_topic(security, admin):
     file = new_user(security, admin, "heidi")["GARAM_COMMAND_CONFIG"]
     ended = garam_tools.call("kafka-console-consumer", security.cluster.bootstrap(), "--command-config", file,
-                             "--topic", "orders", "--partition", 0, "--timeout-ms", 5000)
+                             "--topic", "orders", "--partition", 0, "--timeout-ms", 30_000)
     assert "Not authorized to access topics: [orders]" in ended.err
 
 
