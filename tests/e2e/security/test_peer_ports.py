@@ -7,7 +7,7 @@ import ssl
 import pytest
 
 from support import secure
-from support.cluster import PATIENCE, await_line, brokers_can_stall, eventually
+from support.cluster import PATIENCE, await_line, eventually
 from support.layouts import with_controllers, with_zookeeper
 from support.peers import GRPC_PREFACE, response_to
 from support.processes import listening_sockets
@@ -170,11 +170,8 @@ def test_restarts_cause_no_failed_login(make_cluster, key, controllers):
         # Otherwise the next restart could leave the controllers without a majority.
         eventually(lambda node=node: node.log_text().count("garamd ready") == 2, 40, "the node is ready again")
         assert_replicates(cluster, f"after-{node.node}")
-    failures = [line for node in cluster.brokers.values() for line in node.log_text().splitlines()
+    assert not [line for node in cluster.brokers.values() for line in node.log_text().splitlines()
                 if "GARAM_PEERS" in line and "fail" in line]
-    if brokers_can_stall():
-        failures = [line for line in failures if "did not finish the security handshake in time" not in line]
-    assert not failures
 
 
 @pytest.mark.long

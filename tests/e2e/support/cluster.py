@@ -78,11 +78,6 @@ def default_settings() -> dict[str, str]:
     return {key: value for key, name in variables.items() if (value := os.environ.get(name))}
 
 
-def brokers_can_stall() -> bool:
-    """Whether a broker can stall for seconds, as it does while TSan loads debug information for a suppression."""
-    return "garam.suspect.ms" in default_settings()
-
-
 class Broker(BrokerProcess):
     """One broker: its settings, its program and its port."""
 
