@@ -97,8 +97,9 @@ def test_three_consumers_share_the_work_and_the_last_one_does_it_all(three, seco
 
 def consume_all(cluster, topic):
     """Reads up to the topic's end offsets. A short --timeout-ms can expire before a new JVM has joined its group."""
-    ends = kafka_tools.call("kafka-get-offsets", cluster.bootstrap(), "--topic", topic).out.split()
-    count = sum(int(end.rpartition(":")[2]) for end in ends)
+    ends = kafka_tools.call("kafka-get-offsets", cluster.bootstrap(), "--topic", topic)
+    assert ends.code == 0, ends
+    count = sum(int(end.rpartition(":")[2]) for end in ends.out.split())
     ended = kafka_tools.call("kafka-console-consumer", cluster.bootstrap(), "--topic", topic, "--from-beginning",
                              "--max-messages", count, seconds=WAIT)
     assert ended.code == 0, ended
