@@ -138,15 +138,16 @@ def test_kafka_python_commits_and_aborts(healthy):
     healthy.create_topic("python", 1)
     producer = kafka.KafkaProducer(bootstrap_servers=healthy.bootstrap(), transactional_id="python")
     producer.init_transactions()
-    for number, end in enumerate([producer.commit_transaction, producer.abort_transaction] * 2):
+    commit, abort = producer.commit_transaction, producer.abort_transaction
+    for number, end in enumerate([commit, abort, commit, abort, commit]):
         producer.begin_transaction()
         producer.send("python", b"%d" % number).get(WAIT)
         end()
     producer.close()
     consumer = kafka.KafkaConsumer("python", bootstrap_servers=healthy.bootstrap(),
                                    auto_offset_reset="earliest", isolation_level="read_committed",
-                                   consumer_timeout_ms=3000, metadata_max_age_ms=500)  # See docs/clients.md.
-    assert [record.value for record in consumer] == [b"0", b"2"]
+                                   consumer_timeout_ms=WAIT * 1000, metadata_max_age_ms=500)  # See docs/clients.md.
+    assert [next(consumer).value for _ in range(3)] == [b"0", b"2", b"4"]
     consumer.close()
 
 
